@@ -11,7 +11,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "common/net/pki.h"
+#include "model/tls/pki.h"
 
 namespace xce::bench {
 namespace {

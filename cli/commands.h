@@ -16,8 +16,8 @@
 #include "frontend/session/terminal.h"
 #include "common/base/status_macros.h"
 #include "model/json/json.h"
-#include "common/text/parse.h"
-#include "common/text/table.h"
+#include "model/text/parse.h"
+#include "model/text/table.h"
 
 namespace xce::cli {
 

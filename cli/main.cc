@@ -19,8 +19,8 @@
 #include "common/base/version.h"
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
-#include "common/text/parse.h"
-#include "common/text/words.h"
+#include "model/text/parse.h"
+#include "model/text/words.h"
 #include "submission/native/pasted_dashes.h"
 
 namespace xce::cli {

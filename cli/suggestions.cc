@@ -8,7 +8,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
@@ -19,6 +18,7 @@
 #include "model/codes/pools.h"
 #include "model/codes/scheduler.h"
 #include "model/codes/site.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

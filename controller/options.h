@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "controller/daemon.h"
 #include "controller/new_data_dir.h"
-#include "common/net/tls.h"
+#include "model/tls/tls.h"
 
 namespace xce {
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/net/pki.h"
+#include "model/tls/pki.h"
 
 namespace xce {
 namespace {

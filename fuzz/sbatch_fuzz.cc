@@ -3,7 +3,7 @@
 
 #include "fuzz/fuzz.h"
 #include "submission/slurm/submit.h"
-#include "common/text/script.h"
+#include "model/text/script.h"
 #include "slurm/commands.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -1,7 +1,7 @@
 // A job script: is it one, and what do its #XCE lines ask for, up to the job that they make.
 #include "cli/commands/jobs/submit_options.h"
 #include "fuzz/fuzz.h"
-#include "common/text/script.h"
+#include "model/text/script.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace xce::cli;  // NOLINT: a test of two headers

@@ -1,6 +1,6 @@
 // What people type: durations, sizes, arrays, job ids, resources, signals, quoted words.
 #include "fuzz/fuzz.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace xce::cli;  // NOLINT: a test of one header

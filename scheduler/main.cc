@@ -27,7 +27,7 @@
 #include "common/base/usage_errors.h"
 #include "common/base/version.h"
 #include "libxce/client/context_link.h"
-#include "common/net/host_credential.h"
+#include "model/tls/host_credential.h"
 #include "scheduler/notify/webhooks.h"
 #include "scheduler/order_flags.h"
 #include "scheduler/pipeline/pipeline.h"

@@ -8,9 +8,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
-#include "common/text/parse.h"
 #include "libxce/client/operations.h"
 #include "model/accounting/inheritance.h"
+#include "model/text/parse.h"
 
 namespace xce::slurm {
 namespace {

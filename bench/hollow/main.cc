@@ -17,8 +17,8 @@
 #include "bench/hollow/host.h"
 #include "common/base/status_macros.h"
 #include "common/base/version.h"
-#include "common/net/host_credential.h"
-#include "common/net/pki.h"
+#include "model/tls/host_credential.h"
+#include "model/tls/pki.h"
 
 namespace {
 

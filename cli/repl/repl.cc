@@ -12,8 +12,8 @@
 #include "common/base/status_macros.h"
 #include "libxce/client/operations.h"
 #include "model/json/json.h"
-#include "common/text/parse.h"
-#include "common/text/words.h"
+#include "model/text/parse.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

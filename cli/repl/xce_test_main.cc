@@ -16,7 +16,7 @@
 #include "frontend/session/terminal.h"
 #include "common/base/usage_errors.h"
 #include "common/base/version.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 
 namespace xce::cli {
 namespace {

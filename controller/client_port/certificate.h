@@ -8,7 +8,7 @@
 
 #include "controller/service/request.h"
 #include "model/types/command.h"
-#include "common/net/tls.h"
+#include "model/tls/tls.h"
 
 namespace xce::service {
 

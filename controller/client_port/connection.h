@@ -16,7 +16,7 @@
 #include "controller/push/batch.h"
 #include "model/types/command.h"
 #include "common/net/frame.h"
-#include "common/net/tls.h"
+#include "model/tls/tls.h"
 
 namespace xce::service {
 

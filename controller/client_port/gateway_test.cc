@@ -23,8 +23,8 @@
 #include "controller/service/testing/test_client.h"
 #include "common/base/unique_fd.h"
 #include "common/net/exchange.h"
-#include "common/net/pki.h"
-#include "common/net/testing/raw_tls_client.h"
+#include "model/tls/pki.h"
+#include "model/tls/testing/raw_tls_client.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {

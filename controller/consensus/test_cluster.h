@@ -27,7 +27,7 @@
 #include "controller/consensus/peers/uv_handle.h"
 #include "controller/consensus/test_proxy.h"
 #include "controller/consensus/uv_runtime.h"
-#include "common/net/tls.h"
+#include "model/tls/tls.h"
 
 namespace xce::consensus {
 

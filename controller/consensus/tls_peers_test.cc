@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/consensus/test_cluster.h"
-#include "common/net/pki.h"
+#include "model/tls/pki.h"
 
 namespace xce::consensus {
 namespace {

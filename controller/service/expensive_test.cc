@@ -12,12 +12,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/calendar/calendar.h"
-#include "common/stream/layout.h"
 #include "controller/service/testing/bench.h"
 #include "controller/state/compat/rules.h"
 #include "model/codes/jobs.h"
 #include "model/codes/racks.h"
 #include "model/codes/rights.h"
+#include "model/stream/layout.h"
 #include "model/types/array_spec.h"
 #include "model/types/host_choice.h"
 #include "model/types/packed_step.h"

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "e2e/framework/fixture.h"
 #include "e2e/framework/run.h"
-#include "common/net/pki.h"
+#include "model/tls/pki.h"
 
 namespace xce::e2e {
 namespace {

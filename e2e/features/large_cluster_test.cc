@@ -13,9 +13,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
-#include "common/net/pki.h"
 #include "e2e/framework/fixture.h"
 #include "e2e/framework/run.h"
+#include "model/tls/pki.h"
 
 namespace xce::e2e {
 namespace {

@@ -13,7 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "e2e/framework/run.h"
-#include "common/net/pki.h"
+#include "model/tls/pki.h"
 
 namespace xce::e2e {
 namespace {

@@ -22,7 +22,7 @@ def scenario(name, data, deps = [], tags = [], **kwargs):
         tags = tags + (["no-sanitizer"] if unsanitized else []),
         deps = deps + [
             "//common/net:frame",
-            "//common/net:pki",
+            "//model/tls:pki",
             "//e2e/framework:fixture",
             "//e2e/framework:http",
             "//third_party/absl",

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/stream/link.h"
-#include "common/stream/messages.h"
-#include "common/stream/socket.h"
-#include "common/stream/turn.h"
+#include "model/stream/link.h"
+#include "model/stream/messages.h"
+#include "model/stream/socket.h"
+#include "model/stream/turn.h"
 
 namespace xce::cli {
 

@@ -8,7 +8,7 @@
 #include "common/base/status_macros.h"
 #include "model/fit/host_need.h"
 #include "model/types/host_names.h"
-#include "common/stream/layout.h"
+#include "model/stream/layout.h"
 
 namespace xce::cli {
 

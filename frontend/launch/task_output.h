@@ -11,8 +11,8 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "common/stream/labels.h"
-#include "common/stream/turn.h"
+#include "model/stream/labels.h"
+#include "model/stream/turn.h"
 
 namespace xce::cli {
 

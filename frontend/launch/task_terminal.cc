@@ -7,7 +7,7 @@
 #include <atomic>
 #include <cerrno>
 
-#include "common/stream/stop_mark.h"
+#include "model/stream/stop_mark.h"
 
 namespace xce::cli {
 namespace {

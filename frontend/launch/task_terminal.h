@@ -17,7 +17,7 @@ class TaskSignals {
  public:
   // take() adds this to a signal that the shepherd of `job` has marked: the job's steps get it too.
   static constexpr int kStepsGetIt = 0x80;
-  // With a `job`, it adds this to the SIGTERM of any other stop (common/stream/stop_mark.h).
+  // With a `job`, it adds this to the SIGTERM of any other stop (model/stream/stop_mark.h).
   static constexpr int kStops = 0x40;
   static constexpr int without_marks(int taken) { return taken & ~(kStepsGetIt | kStops); }
 

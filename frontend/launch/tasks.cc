@@ -18,7 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "common/stream/stop_mark.h"
+#include "model/stream/stop_mark.h"
 #include "frontend/launch/step_limits.h"
 #include "frontend/launch/task_hub.h"
 #include "frontend/launch/task_layout.h"
@@ -32,8 +32,8 @@
 #include "common/base/status_macros.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/steps.h"
-#include "common/stream/groups.h"
-#include "common/stream/layout.h"
+#include "model/stream/groups.h"
+#include "model/stream/layout.h"
 
 namespace xce::cli {
 namespace {

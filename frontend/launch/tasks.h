@@ -1,6 +1,6 @@
 // Tasks inside a running job, with this process's terminal and files, and allocations: what srun,
 // salloc, `xce run --tasks` and `xce alloc` share. The hosts connect to this process
-// (common/stream/messages.h), which goes on through failovers and broken connections. I/O; for the
+// (model/stream/messages.h), which goes on through failovers and broken connections. I/O; for the
 // main thread, which must be the only one to use the session.
 #ifndef XCE_FRONTEND_LAUNCH_TASKS_H_
 #define XCE_FRONTEND_LAUNCH_TASKS_H_

@@ -9,10 +9,10 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
-#include "common/text/words.h"
 #include "frontend/text/labels.h"
 #include "model/configuration/records.h"
 #include "model/settings/setting_syntax.h"
+#include "model/text/words.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
 

@@ -8,13 +8,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
 #include "frontend/review/changed_values.h"
 #include "frontend/review/kept_grants.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "libxce/client/local_names.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -11,9 +11,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/net/exchange.h"
-#include "common/net/tls.h"
-#include "common/stream/socket.h"
 #include "model/json/json.h"
+#include "model/stream/socket.h"
+#include "model/tls/tls.h"
 
 namespace xce::cli {
 

@@ -18,7 +18,7 @@
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
 #include "model/types/job_output.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

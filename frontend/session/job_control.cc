@@ -9,11 +9,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
 #include "frontend/session/job_records.h"
 #include "frontend/text/labels.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/rights.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

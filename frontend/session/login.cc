@@ -12,9 +12,9 @@
 #include "common/base/files.h"
 #include "common/base/status_macros.h"
 #include "common/base/user_database.h"
-#include "common/text/parse.h"
 #include "frontend/session/authority_call.h"
 #include "frontend/session/token_key.h"
+#include "model/text/parse.h"
 
 namespace xce::cli {
 namespace {

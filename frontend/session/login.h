@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "common/net/pki.h"
 #include "frontend/session/settings.h"
+#include "model/tls/pki.h"
 
 namespace xce::cli {
 

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "common/stream/stop_socket.h"
 #include "frontend/session/session.h"
+#include "model/stream/stop_socket.h"
 
 namespace xce::cli {
 

@@ -29,7 +29,7 @@
 #include "model/codes/code.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/oversized.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -20,7 +20,7 @@
 #include "frontend/session/job_watch.h"
 #include "frontend/session/settings.h"
 #include "libxce/client/operations.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 
 namespace xce::cli {
 

@@ -8,8 +8,8 @@
 #include "absl/strings/str_split.h"
 #include "common/base/json_parse.h"
 #include "common/base/status_macros.h"
-#include "common/net/pki.h"
 #include "model/json/json.h"
+#include "model/tls/pki.h"
 
 namespace xce::cli {
 namespace {

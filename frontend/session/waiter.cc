@@ -10,7 +10,7 @@
 #include "frontend/session/exit_code.h"
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

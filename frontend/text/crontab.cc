@@ -11,8 +11,8 @@
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
 #include "common/calendar/calendar.h"
-#include "common/text/parse.h"
-#include "common/text/script.h"
+#include "model/text/parse.h"
+#include "model/text/script.h"
 
 namespace xce::slurm {
 namespace {

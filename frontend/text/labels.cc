@@ -8,8 +8,8 @@
 #include "model/codes/reasons.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/pauses.h"
-#include "common/text/parse.h"
-#include "common/text/words.h"
+#include "model/text/parse.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/text/table.h"
+#include "model/text/table.h"
 #include "model/failures/explanation.h"
 #include "model/types/host.h"
 #include "model/types/job.h"

@@ -9,8 +9,8 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "common/text/parse.h"
 #include "model/settings/settings.h"
+#include "model/text/parse.h"
 
 namespace xce::cli {
 namespace {

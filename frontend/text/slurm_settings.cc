@@ -18,7 +18,7 @@
 #include "common/base/status_macros.h"
 #include "model/types/host_names.h"
 #include "model/settings/settings.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 
 namespace xce::cli {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "common/base/user_database.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 
 namespace xce::slurm {
 

@@ -9,7 +9,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/detached.h"
-#include "common/text/words.h"
 #include "libxce/client/access.h"
 #include "libxce/client/check_budget.h"
 #include "libxce/client/context.h"
@@ -22,6 +21,7 @@
 #include "model/review/pool_hosts.h"
 #include "model/review/similar_resources.h"
 #include "model/review/undefined_names.h"
+#include "model/text/words.h"
 
 namespace xce::client {
 namespace {

@@ -23,7 +23,7 @@
 #include "libxce/client/context.h"
 #include "model/codes/client.h"
 #include "libxce/client/settings.h"
-#include "common/net/voucher.h"
+#include "model/tls/voucher.h"
 
 namespace xce::client {
 namespace {

@@ -26,7 +26,7 @@ struct Tls {
 };
 // Each of the three, by itself: the flag, else XCE_TLS_CA, XCE_TLS_CERT, XCE_TLS_KEY, else
 // `tls_ca`, `tls_cert`, `tls_key` in the first of `files` that has it. Without a certificate and a
-// key, `vouchers` stands for both (common/net/voucher.h).
+// key, `vouchers` stands for both (model/tls/voucher.h).
 absl::StatusOr<Tls> find_tls(const Tls& flags, const std::vector<std::string>& files);
 
 // Another text: the first of `files` that has `key` ("table.key" in a table); "": none. `example` is for the error's words.

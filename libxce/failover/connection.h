@@ -16,7 +16,7 @@
 #include "libxce/failover/address.h"
 #include "common/net/frame.h"
 #include "common/net/names.h"
-#include "common/net/tls.h"
+#include "model/tls/tls.h"
 
 namespace xce::client {
 

@@ -9,8 +9,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "common/text/words.h"
 #include "model/codes/code.h"
+#include "model/text/words.h"
 #include "model/types/attempts.h"
 
 namespace xce {

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "common/text/no_limit.h"
 #include "model/json/forms.h"
+#include "model/text/no_limit.h"
 
 namespace xce {
 

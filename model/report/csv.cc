@@ -9,8 +9,8 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
-#include "common/text/words.h"
 #include "model/accounting/budget.h"
+#include "model/text/words.h"
 
 namespace xce::report {
 namespace {

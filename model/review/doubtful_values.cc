@@ -2,8 +2,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "common/text/parse.h"
 #include "model/settings/setting_syntax.h"
+#include "model/text/parse.h"
 
 namespace xce::cli {
 

@@ -5,8 +5,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "common/text/parse.h"
-#include "common/text/words.h"
+#include "model/text/parse.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 

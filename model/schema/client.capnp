@@ -1613,7 +1613,7 @@ struct TokenCtrl $model $cxxName("TokenControl") {
   token @1 :ApiToken;  # an empty user is the caller
 }
 
-# A certificate of the cluster's authority. The authority's directory has the same records (common/net/ledger.h).
+# A certificate of the cluster's authority. The authority's directory has the same records (model/tls/ledger.h).
 struct CertificateRecord $model {
   serial @0 :Text;     # in upper-case hexadecimal
   role @1 :Role;       # none: only the revocation is known, as of a replaced authority

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "common/text/script.h"
+#include "model/text/script.h"
 #include "model/types/host_choice.h"
 #include "submission/native/delimited_text.h"
 #include "submission/native/doubtful_rows.h"

@@ -6,9 +6,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "common/base/status_macros.h"
-#include "common/text/parse.h"
 #include "model/accounting/queue_limits.h"
 #include "model/configuration/records.h"
+#include "model/text/parse.h"
 
 namespace xce::slurm {
 

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 #include "model/accounting/queue_limits.h"
 #include "model/accounting/quota.h"
 #include "model/configuration/records.h"

@@ -12,7 +12,7 @@
 #include "frontend/session/waiter.h"
 #include "common/base/status_macros.h"
 #include "submission/slurm/directives.h"
-#include "common/text/script.h"
+#include "model/text/script.h"
 #include "slurm/commands.h"
 #include "slurm/submit/submitting.h"
 

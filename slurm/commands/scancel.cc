@@ -9,7 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 #include "frontend/session/job_control.h"
 #include "frontend/session/series.h"
 #include "frontend/session/terminal.h"

@@ -14,7 +14,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 #include "frontend/review/review.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"

@@ -11,8 +11,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "common/text/words.h"
 #include "frontend/session/terminal.h"
+#include "model/text/words.h"
 #include "slurm/command.h"
 #include "slurm/display/show.h"
 

@@ -17,7 +17,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"

@@ -18,7 +18,7 @@
 #include "model/types/host_choice.h"
 #include "model/types/host_names.h"
 #include "submission/slurm/environment.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 #include "slurm/commands.h"
 #include "slurm/display/show.h"
 #include "slurm/step_context.h"

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "model/types/command.h"
 #include "model/types/host_names.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 #include "frontend/text/user_name.h"
 
 namespace xce::slurm {

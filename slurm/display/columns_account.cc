@@ -16,7 +16,7 @@
 #include "model/types/pauses.h"
 #include "slurm/display/array_ids.h"
 #include "submission/slurm/words.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/records.h"
 #include "slurm/display/rows.h"

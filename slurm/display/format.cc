@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "common/base/utf8.h"
-#include "common/text/parse.h"
-#include "common/text/table.h"
-#include "common/text/words.h"
+#include "model/text/parse.h"
+#include "model/text/table.h"
+#include "model/text/words.h"
 
 namespace xce::slurm {
 namespace {

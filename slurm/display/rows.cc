@@ -27,7 +27,7 @@
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"
 #include "submission/slurm/words.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/part_rows.h"

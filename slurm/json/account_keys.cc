@@ -3,10 +3,10 @@
 #include <limits>
 #include <map>
 
-#include "common/text/parse.h"
 #include "frontend/text/slurm_settings.h"
 #include "model/accounting/budget.h"
 #include "model/accounting/inheritance.h"
+#include "model/text/parse.h"
 #include "slurm/display/share_tree.h"
 #include "slurm/json/keys.h"
 

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 #include "model/types/cpu_time.h"
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"

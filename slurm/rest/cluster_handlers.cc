@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "common/text/parse.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/unstarted_hosts.h"
+#include "model/text/parse.h"
 #include "slurm/commands/accounts_show.h"
 #include "slurm/display/read_contents.h"
 #include "slurm/display/read_shares.h"

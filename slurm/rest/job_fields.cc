@@ -12,7 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "common/base/status_macros.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 #include "submission/slurm/script_options.h"
 
 namespace xce::slurm::rest {

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 #include "slurm/display/accounting_rules.h"
 #include "slurm/display/array_ids.h"
 #include "slurm/display/attempt_rows.h"

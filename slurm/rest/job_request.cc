@@ -10,8 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
-#include "common/text/script.h"
 #include "model/fit/parts.h"
+#include "model/text/script.h"
 
 namespace xce::slurm::rest {
 namespace {

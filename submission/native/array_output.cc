@@ -9,7 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 #include "submission/sheet/output_names.h"
 #include "submission/sheet/sheet_rows.h"
 

@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "common/base/status_macros.h"
-#include "common/text/script.h"
+#include "model/text/script.h"
 
 namespace xce::cli {
 namespace {

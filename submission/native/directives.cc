@@ -9,8 +9,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "common/text/script.h"
-#include "common/text/words.h"
+#include "model/text/script.h"
+#include "model/text/words.h"
 #include "submission/native/pasted_dashes.h"
 
 namespace xce::cli {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/text/script.h"
+#include "model/text/script.h"
 #include "submission/native/options.h"
 
 namespace xce::cli {

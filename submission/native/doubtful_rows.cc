@@ -12,7 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "common/text/script.h"
+#include "model/text/script.h"
 
 namespace xce::cli {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 #include "model/types/job.h"
 #include "submission/sheet/sheet_rows.h"
 

@@ -6,7 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 
 namespace xce::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 

@@ -5,8 +5,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "common/text/when.h"
-#include "common/text/words.h"
+#include "model/text/when.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

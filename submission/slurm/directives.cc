@@ -15,7 +15,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
-#include "common/text/script.h"
+#include "model/text/script.h"
 
 namespace xce::slurm {
 namespace {

@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "common/text/variable_list.h"
+#include "model/text/variable_list.h"
 #include "submission/layout/job_variables.h"
 
 namespace xce::slurm {

@@ -2,7 +2,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
-#include "common/text/script.h"
 #include "model/codes/parts.h"
 #include "model/fit/parts.h"
+#include "model/text/script.h"
 #include "submission/slurm/directives.h"
 
 namespace xce::slurm {

@@ -29,9 +29,9 @@
 #include "submission/slurm/sizes.h"
 #include "submission/slurm/when.h"
 #include "submission/slurm/words.h"
-#include "common/text/list_limits.h"
-#include "common/text/recovery_options.h"
-#include "common/text/variable_list.h"
+#include "model/text/list_limits.h"
+#include "model/text/recovery_options.h"
+#include "model/text/variable_list.h"
 
 namespace xce::slurm {
 namespace {

@@ -12,7 +12,7 @@
 #include "model/types/host.h"
 #include "model/types/job.h"
 #include "submission/slurm/options.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 
 namespace xce::slurm {
 

@@ -11,7 +11,7 @@
 #include <set>
 #include <string>
 
-#include "common/stream/stop_kind.h"
+#include "model/stream/stop_kind.h"
 #include "worker/lifecycle/clocks.h"
 #include "worker/lifecycle/job_end.h"
 #include "worker/lifecycle/job_records.h"

@@ -20,8 +20,8 @@
 
 #include "common/base/crc32c.h"
 #include "common/base/unique_fd.h"
-#include "common/stream/stop_mark.h"
-#include "common/stream/stop_socket.h"
+#include "model/stream/stop_mark.h"
+#include "model/stream/stop_socket.h"
 #include "model/codes/worker.h"
 #include "worker/lifecycle/shepherding.h"
 #include "worker/shepherd/carryover.h"

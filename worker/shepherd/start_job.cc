@@ -26,7 +26,7 @@
 #include "model/types/attempt_numbers.h"
 #include "model/types/host_names.h"
 #include "submission/sheet/output_names.h"
-#include "common/stream/open_mode.h"
+#include "model/stream/open_mode.h"
 #include "worker/shepherd/container.h"
 #include "worker/shepherd/gpus.h"
 #include "worker/shepherd/imex.h"

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/stream/stop_mark.h"
+#include "model/stream/stop_mark.h"
 #include "worker/shepherd/container_signals.h"
 #include "worker/shepherd/proc_field.h"
 #include "worker/shepherd/process_tree.h"

@@ -8,7 +8,7 @@
 #include <optional>
 #include <utility>
 
-#include "common/stream/stop_mark.h"
+#include "model/stream/stop_mark.h"
 
 namespace xce::worker {
 namespace {

@@ -1,6 +1,6 @@
 // xce_step: stands between the shepherd and the tasks of a step. It gives them ranks, pipes or a
 // terminal, processors and PMI, and connects them with the command that a person started
-// (common/stream/messages.h). It runs as the job's user, inside the job's limits.
+// (model/stream/messages.h). It runs as the job's user, inside the job's limits.
 //
 //   xce_step [--label] [--pty=ROWSxCOLUMNS] [--mpi=none|pmi|pmix] [--no-bind] [--gpus=N]
 //            [--gpu-bind=HOW] [--cpu-bind=HOW] [--order=ORDER] [--limits=LIST] [--prolog=PROGRAM]

@@ -11,9 +11,9 @@
 
 #include "absl/status/statusor.h"
 #include "submission/layout/binding.h"
-#include "common/stream/groups.h"
-#include "common/stream/layout.h"
-#include "common/stream/messages.h"
+#include "model/stream/groups.h"
+#include "model/stream/layout.h"
+#include "model/stream/messages.h"
 
 namespace xce::worker {
 

@@ -17,7 +17,7 @@
 
 #include "common/base/new_file.h"
 #include "common/base/resource_limits.h"
-#include "common/stream/messages.h"
+#include "model/stream/messages.h"
 #include "worker/shepherd/container_signals.h"
 #include "worker/step/pmi2.h"
 #include "worker/step/task_scripts.h"

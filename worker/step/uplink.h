@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "common/stream/link.h"
-#include "common/stream/messages.h"
-#include "common/stream/socket.h"
-#include "common/stream/turn.h"
+#include "model/stream/link.h"
+#include "model/stream/messages.h"
+#include "model/stream/socket.h"
+#include "model/stream/turn.h"
 
 namespace xce::worker {
 

@@ -8,8 +8,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
-#include "common/text/parse.h"
-#include "common/text/words.h"
+#include "model/text/parse.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -14,9 +14,9 @@
 #include "cli/commands.h"
 #include "cli/commands/admin/audit_object.h"
 #include "common/base/host_port.h"
-#include "common/text/when.h"
-#include "common/text/words.h"
 #include "libxce/client/audit.h"
+#include "model/text/when.h"
+#include "model/text/words.h"
 #include "xce/errnox.h"
 
 namespace xce::cli {

@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
-#include "common/text/words.h"
 #include "frontend/review/review.h"
 #include "frontend/session/caller.h"
 #include "frontend/text/user_name.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "common/base/host_port.h"
 #include "common/base/status_macros.h"
 #include "common/base/trail.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 #include "frontend/review/review.h"
 
 namespace xce::cli {

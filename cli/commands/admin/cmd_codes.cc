@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
-#include "common/text/words.h"
 #include "model/codes/cli.h"
 #include "model/codes/coded_status.h"
+#include "model/text/words.h"
 #include "xce/errnox.h"
 
 namespace xce::cli {

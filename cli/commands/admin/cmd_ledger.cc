@@ -15,10 +15,10 @@
 #include "absl/time/clock.h"
 #include "cli/commands.h"
 #include "cli/commands/admin/job_refund.h"
-#include "common/text/words.h"
 #include "libxce/client/corrections.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/ledger.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include "cli/commands/config/sizes.h"
 #include "frontend/review/review.h"
 #include "common/base/status_macros.h"
-#include "common/text/no_limit.h"
-#include "common/text/words.h"
+#include "model/text/no_limit.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -21,7 +21,7 @@
 #include "model/codes/cli.h"
 #include "model/codes/coded_status.h"
 #include "model/types/policy.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "common/base/status_macros.h"
 #include "model/codes/cli.h"
 #include "model/codes/coded_status.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

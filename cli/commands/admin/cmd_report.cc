@@ -8,7 +8,6 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "cli/commands.h"
-#include "common/text/words.h"
 #include "frontend/session/caller.h"
 #include "libxce/client/report_json.h"
 #include "libxce/client/usage_report.h"
@@ -16,6 +15,7 @@
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
 #include "model/report/csv.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

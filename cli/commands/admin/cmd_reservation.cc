@@ -12,7 +12,7 @@
 #include "common/base/status_macros.h"
 #include "libxce/client/listed_reservations.h"
 #include "model/types/reservation.h"
-#include "common/text/when.h"
+#include "model/text/when.h"
 
 namespace xce::cli {
 namespace {

@@ -9,13 +9,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
-#include "common/text/words.h"
 #include "frontend/review/review.h"
 #include "frontend/session/caller.h"
 #include "model/accounting/inheritance.h"
 #include "model/codes/cli.h"
 #include "model/codes/coded_status.h"
 #include "model/json/access.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -4,8 +4,8 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
 #include "frontend/review/review.h"
+#include "model/text/words.h"
 #include "submission/slurm/release.h"
 
 namespace xce::cli {

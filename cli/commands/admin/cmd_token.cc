@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
-#include "common/text/words.h"
 #include "libxce/client/access.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "common/text/words.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
+#include "model/text/words.h"
 #include "model/types/gpu_devices.h"
 
 namespace xce::cli {

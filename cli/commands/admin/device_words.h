@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "common/text/table.h"
+#include "model/text/table.h"
 #include "model/types/host.h"
 
 namespace xce::cli {

@@ -9,11 +9,11 @@
 #include "cli/commands/admin/device_words.h"
 #include "cli/commands/admin/maintenance_windows.h"
 #include "cli/commands/jobs/job_table.h"
-#include "common/text/words.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "model/codes/cli.h"
 #include "model/codes/coded_status.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "common/text/words.h"
 #include "model/codes/cli.h"
 #include "model/codes/coded_status.h"
+#include "model/text/words.h"
 #include "model/types/host_names.h"
 
 namespace xce::cli {

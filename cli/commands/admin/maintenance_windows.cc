@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
-#include "common/text/words.h"
 #include "frontend/text/labels.h"
+#include "model/text/words.h"
 #include "model/types/reservation.h"
 
 namespace xce::cli {

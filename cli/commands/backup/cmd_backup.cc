@@ -17,7 +17,7 @@
 #include "common/base/json_parse.h"
 #include "common/base/new_file.h"
 #include "common/base/site_program.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

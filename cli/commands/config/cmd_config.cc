@@ -17,10 +17,10 @@
 #include "cli/commands/settings/setting_reference.h"
 #include "common/base/files.h"
 #include "common/base/json_parse.h"
-#include "common/text/words.h"
 #include "frontend/review/review.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "model/codes/coded_status.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands/config/keys.h"
-#include "common/text/words.h"
 #include "model/access/roles.h"
 #include "model/configuration/host_weights.h"
 #include "model/configuration/records.h"
+#include "model/text/words.h"
 #include "submission/slurm/release.h"
 
 namespace xce::cli {

@@ -11,10 +11,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
 #include "model/accounting/inheritance.h"
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/records.h"
+#include "model/text/words.h"
 #include "model/types/reservation.h"
 #include "model/types/size.h"
 

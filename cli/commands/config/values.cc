@@ -18,10 +18,10 @@
 #include "absl/time/time.h"
 #include "cli/commands/config/sizes.h"
 #include "cli/commands/pool/price.h"
-#include "common/text/no_limit.h"
-#include "common/text/parse.h"
-#include "common/text/words.h"
 #include "model/accounting/budget.h"
+#include "model/text/no_limit.h"
+#include "model/text/parse.h"
+#include "model/text/words.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
 

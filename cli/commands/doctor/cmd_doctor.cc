@@ -7,7 +7,7 @@
 #include "cli/commands/doctor/checks.h"
 #include "cli/commands/doctor/gather.h"
 #include "cli/commands/doctor/gather_daemons.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

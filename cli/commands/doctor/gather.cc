@@ -23,9 +23,9 @@
 #include "common/base/status_macros.h"
 #include "common/base/toml_file.h"
 #include "common/net/exchange.h"
-#include "common/net/pki.h"
 #include "frontend/review/review.h"
 #include "frontend/session/caller.h"
+#include "model/tls/pki.h"
 #include "xce/config.h"
 
 namespace xce::doctor {

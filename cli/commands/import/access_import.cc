@@ -6,8 +6,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "common/text/parse.h"
 #include "model/access/roles.h"
+#include "model/text/parse.h"
 
 namespace xce::cli {
 namespace {

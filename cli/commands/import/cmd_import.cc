@@ -18,7 +18,7 @@
 #include "common/base/files.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

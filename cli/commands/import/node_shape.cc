@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands/import/slurm_syntax.h"
 #include "common/base/status_macros.h"
-#include "common/text/parse.h"
 #include "model/configuration/pool_rules.h"
+#include "model/text/parse.h"
 
 namespace xce::cli {
 namespace {

@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands/import/node_shape.h"
 #include "cli/commands/import/slurm_syntax.h"
-#include "common/text/parse.h"
-#include "common/text/words.h"
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/records.h"
+#include "model/text/parse.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -19,7 +19,7 @@
 #include "common/base/status_macros.h"
 #include "frontend/text/slurm_keys.h"
 #include "model/configuration/record_name.h"
-#include "common/text/parse.h"
+#include "model/text/parse.h"
 
 namespace xce::cli {
 namespace {

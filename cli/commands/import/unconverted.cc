@@ -4,8 +4,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
-#include "common/text/parse.h"
 #include "frontend/text/slurm_keys.h"
+#include "model/text/parse.h"
 
 namespace xce::cli {
 namespace {

@@ -8,12 +8,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "model/failures/failures.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

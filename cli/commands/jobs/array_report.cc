@@ -14,9 +14,9 @@
 #include "cli/commands/jobs/failure_advice.h"
 #include "cli/commands/jobs/job_selection.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
 #include "frontend/session/terminal.h"
 #include "model/json/array_description.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands/jobs/job_selection.h"
-#include "common/text/words.h"
 #include "frontend/text/labels.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

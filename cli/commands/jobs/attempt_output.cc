@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "common/stream/open_mode.h"
-#include "common/text/words.h"
 #include "frontend/text/labels.h"
+#include "model/stream/open_mode.h"
+#include "model/text/words.h"
 #include "model/types/attempts.h"
 
 namespace xce::cli {

@@ -14,10 +14,10 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/files.h"
 #include "common/base/status_macros.h"
-#include "common/text/script.h"
-#include "common/text/words.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/session/terminal.h"
+#include "model/text/script.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -24,8 +24,8 @@
 #include "model/codes/jobs.h"
 #include "model/codes/site.h"
 #include "model/types/gpu_fractions.h"
-#include "common/text/no_limit.h"
-#include "common/text/words.h"
+#include "model/text/no_limit.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
 #include "model/fit/parts.h"
-#include "common/text/when.h"
-#include "common/text/words.h"
+#include "model/text/when.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

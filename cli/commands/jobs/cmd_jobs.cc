@@ -24,7 +24,7 @@
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"
 #include "submission/sheet/sheet_rows.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -14,7 +14,7 @@
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
 #include "model/container/container_options.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

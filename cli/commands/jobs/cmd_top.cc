@@ -15,7 +15,7 @@
 #include "frontend/text/labels.h"
 #include "model/types/host_choice.h"
 #include "model/types/host_names.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

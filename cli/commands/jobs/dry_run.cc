@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "common/text/table.h"
-#include "common/text/words.h"
 #include "model/failures/failures.h"
+#include "model/text/table.h"
+#include "model/text/words.h"
 #include "submission/native/array_output.h"
 #include "submission/sheet/sheet_rows.h"
 

@@ -10,9 +10,9 @@
 #include "absl/strings/str_split.h"
 #include "cli/commands/jobs/worker_output.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
 #include "frontend/text/labels.h"
 #include "model/failures/failures.h"
+#include "model/text/words.h"
 #include "model/types/job_output.h"
 
 namespace xce::cli {

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "common/text/table.h"
 #include "frontend/session/session.h"
+#include "model/text/table.h"
 #include "model/types/job.h"
 
 namespace xce::cli {

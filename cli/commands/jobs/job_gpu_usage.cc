@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 #include "model/types/gpu_series.h"
 
 namespace xce::cli {

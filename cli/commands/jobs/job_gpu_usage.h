@@ -2,7 +2,7 @@
 #ifndef XCE_CLI_COMMANDS_JOBS_JOB_GPU_USAGE_H_
 #define XCE_CLI_COMMANDS_JOBS_JOB_GPU_USAGE_H_
 
-#include "common/text/table.h"
+#include "model/text/table.h"
 #include "model/types/job.h"
 
 namespace xce::cli {

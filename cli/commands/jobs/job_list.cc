@@ -7,8 +7,8 @@
 #include "frontend/session/caller.h"
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
-#include "common/net/tls.h"
-#include "common/text/when.h"
+#include "model/tls/tls.h"
+#include "model/text/when.h"
 
 namespace xce::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "common/base/status_macros.h"
 #include "model/fit/parts.h"
 #include "model/types/job_queues.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "frontend/session/session.h"
-#include "common/text/table.h"
+#include "model/text/table.h"
 
 namespace xce::cli {
 

@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/unique_fd.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 #include "model/types/job_output.h"
 
 namespace xce::cli {

@@ -21,8 +21,8 @@
 #include "submission/native/pasted_dashes.h"
 #include "submission/native/sample_sheet.h"
 #include "submission/native/submit_mistakes.h"
-#include "common/text/script.h"
-#include "common/text/words.h"
+#include "model/text/script.h"
+#include "model/text/words.h"
 
 extern char** environ;  // POSIX
 

@@ -5,7 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "common/text/words.h"
+#include "model/text/words.h"
 #include "model/types/host_names.h"
 
 namespace xce::cli {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
 #include "frontend/session/exit_code.h"
+#include "model/text/words.h"
 #include "model/types/job_output.h"
 
 namespace xce::cli {

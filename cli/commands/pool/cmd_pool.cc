@@ -11,11 +11,11 @@
 #include "cli/commands/pool/pool_options.h"
 #include "cli/commands/pool/pool_text.h"
 #include "cli/commands/settings/add_settings.h"
-#include "common/text/words.h"
 #include "frontend/review/review.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/pools.h"
 #include "model/json/pools.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

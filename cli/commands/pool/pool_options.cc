@@ -7,9 +7,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
 #include "model/codes/coded_status.h"
 #include "model/configuration/pool_rules.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -8,10 +8,10 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands/pool/price.h"
-#include "common/text/words.h"
 #include "frontend/text/labels.h"
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/pool_spending.h"
+#include "model/text/words.h"
 #include "model/types/host_names.h"
 #include "model/types/rack_rules.h"
 

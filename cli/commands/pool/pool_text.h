@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "common/text/table.h"
+#include "model/text/table.h"
 #include "model/types/host.h"
 
 namespace xce::cli {

@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
-#include "common/text/words.h"
 #include "model/configuration/pool_rules.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 

@@ -28,9 +28,9 @@
 #include "common/base/status_macros.h"
 #include "model/json/json.h"
 #include "common/net/exchange.h"
-#include "common/net/records.h"
-#include "common/net/voucher.h"
-#include "common/stream/socket.h"
+#include "model/tls/records.h"
+#include "model/tls/voucher.h"
+#include "model/stream/socket.h"
 
 namespace xce::cli {
 namespace {

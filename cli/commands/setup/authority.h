@@ -1,4 +1,4 @@
-// The cluster's certificate authority (common/net/pki.h) on the network. It signs keys: those of
+// The cluster's certificate authority (model/tls/pki.h) on the network. It signs keys: those of
 // hosts that join with a token, and new ones of everybody who has a good certificate. Private keys
 // never leave their machine. I/O; any thread.
 //
@@ -9,14 +9,14 @@
 //   {"key": "PEM", "revoked_digest": "hex"}      to renew; the digest is of the host's list
 //   {"revoked": "PEM", "certificate": "PEM"}  or  {"error": "words"}
 // "revoked" is left out for a join, and when the host already has that list.
-// Once a replacement of the authority has begun (common/net/replacement.h), the answer to "renew"
+// Once a replacement of the authority has begun (model/tls/replacement.h), the answer to "renew"
 // also has "trusted" and "previous". A host that has followed sends the digest of "trusted" as
 // "follows".
 // Until the authority has exchanged its records with the controllers (record_exchange.h), it may be
 // an old copy, and the answer to "renew" has "unconfirmed".
 // After "login" it is TLS by certificates. The request is {} or {"hours": "48"}, and the answer is
 // {"token": "...", "hours": "48"}. "seconds" in both shortens the lifetime. Any other first line is
-// for a voucher (common/net/voucher.h). Every controller serves logins and vouchers: they need no
+// for a voucher (model/tls/voucher.h). Every controller serves logins and vouchers: they need no
 // CA key.
 #ifndef XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
 #define XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
@@ -33,8 +33,8 @@
 #include "frontend/session/authority_call.h"
 #include "frontend/session/login.h"
 #include "model/types/host_names.h"
-#include "common/net/pki.h"
-#include "common/net/replacement.h"
+#include "model/tls/pki.h"
+#include "model/tls/replacement.h"
 
 namespace xce::cli {
 

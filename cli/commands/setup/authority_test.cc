@@ -20,7 +20,7 @@
 #include "common/base/new_file.h"
 #include "model/json/json.h"
 #include "common/net/exchange.h"
-#include "common/net/voucher.h"
+#include "model/tls/voucher.h"
 
 namespace xce::cli {
 namespace {

@@ -17,8 +17,8 @@
 #include "common/base/flag_values.h"
 #include "common/base/new_file.h"
 #include "common/base/user_database.h"
-#include "common/net/key_pair.h"
-#include "common/text/words.h"
+#include "model/tls/key_pair.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

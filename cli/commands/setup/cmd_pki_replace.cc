@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands/setup/record_exchange.h"
-#include "common/net/replacement.h"
+#include "model/tls/replacement.h"
 
 namespace xce::cli {
 namespace {

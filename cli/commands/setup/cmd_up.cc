@@ -22,7 +22,7 @@
 #include "common/base/data_dir.h"
 #include "common/base/host_port.h"
 #include "common/base/new_file.h"
-#include "common/net/pki.h"
+#include "model/tls/pki.h"
 #include "xce/config.h"
 
 namespace xce::cli {

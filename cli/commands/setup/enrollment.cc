@@ -12,7 +12,7 @@
 #include "cli/commands/setup/settings_tables.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
-#include "common/net/key_pair.h"
+#include "model/tls/key_pair.h"
 
 namespace xce::cli {
 namespace {

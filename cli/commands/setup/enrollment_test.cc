@@ -8,8 +8,8 @@
 
 #include "cli/commands/setup/settings_tables.h"
 #include "common/base/new_file.h"
-#include "common/net/testing/failing_renames.h"
-#include "common/net/testing/test_authority.h"
+#include "model/tls/testing/failing_renames.h"
+#include "model/tls/testing/test_authority.h"
 
 namespace xce::cli {
 namespace {

@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/machine_file.h"
 #include "cli/commands/setup/private_worker.h"
-#include "common/text/words.h"
 #include "libxce/client/context_link.h"
 #include "model/codes/coded_status.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {

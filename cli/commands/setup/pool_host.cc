@@ -9,9 +9,9 @@
 #include "cli/commands/setup/settings_tables.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
-#include "common/net/key_pair.h"
-#include "common/net/replacement.h"
-#include "common/net/voucher.h"
+#include "model/tls/key_pair.h"
+#include "model/tls/replacement.h"
+#include "model/tls/voucher.h"
 
 namespace xce::cli {
 namespace {

@@ -1,4 +1,4 @@
-// Installs the credential of a pool's host (common/net/host_credential.h): the host's own key, its
+// Installs the credential of a pool's host (model/tls/host_credential.h): the host's own key, its
 // certificate and the settings. Every function can be interrupted and repeated, and then keeps the
 // key, which the controllers may already know. Blocking.
 #ifndef XCE_CLI_COMMANDS_SETUP_POOL_HOST_H_
@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "common/net/host_credential.h"
+#include "model/tls/host_credential.h"
 
 namespace xce::cli {
 

@@ -8,8 +8,8 @@
 #include "cli/commands/setup/machine_file.h"
 #include "cli/commands/setup/renewal.h"
 #include "common/base/new_file.h"
-#include "common/net/key_pair.h"
-#include "common/net/testing/test_authority.h"
+#include "model/tls/key_pair.h"
+#include "model/tls/testing/test_authority.h"
 
 namespace xce::cli {
 namespace {

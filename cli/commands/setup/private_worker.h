@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "common/net/host_credential.h"
+#include "model/tls/host_credential.h"
 
 namespace xce::cli {
 

@@ -15,12 +15,12 @@
 #include "cli/commands/setup/record_merge.h"
 #include "common/base/detached.h"
 #include "common/base/status_macros.h"
-#include "common/net/pki.h"
-#include "common/net/records.h"
-#include "common/net/replacement.h"
 #include "frontend/session/terminal.h"
 #include "libxce/client/access.h"
 #include "model/access/certificate_record.h"
+#include "model/tls/pki.h"
+#include "model/tls/records.h"
+#include "model/tls/replacement.h"
 
 namespace xce::cli {
 namespace {

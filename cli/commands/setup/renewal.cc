@@ -13,7 +13,7 @@
 #include "common/base/files.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
-#include "common/net/key_pair.h"
+#include "model/tls/key_pair.h"
 
 namespace xce::cli {
 namespace {

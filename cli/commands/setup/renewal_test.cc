@@ -10,10 +10,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/enrollment.h"
-#include "common/net/key_pair.h"
-#include "common/net/records.h"
-#include "common/net/testing/failing_renames.h"
-#include "common/net/testing/test_authority.h"
+#include "model/tls/key_pair.h"
+#include "model/tls/records.h"
+#include "model/tls/testing/failing_renames.h"
+#include "model/tls/testing/test_authority.h"
 
 namespace xce::cli {
 namespace {

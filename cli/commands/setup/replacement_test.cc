@@ -1,5 +1,5 @@
 // A machine follows the replacement of its certificate authority.
-#include "common/net/replacement.h"
+#include "model/tls/replacement.h"
 
 #include <gtest/gtest.h>
 
@@ -12,8 +12,8 @@
 #include "cli/commands/setup/enrollment.h"
 #include "cli/commands/setup/renewal.h"
 #include "common/base/new_file.h"
-#include "common/net/testing/failing_renames.h"
-#include "common/net/testing/test_authority.h"
+#include "model/tls/testing/failing_renames.h"
+#include "model/tls/testing/test_authority.h"
 
 namespace xce::cli {
 namespace {

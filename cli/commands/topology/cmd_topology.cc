@@ -13,9 +13,9 @@
 #include "cli/commands/topology/topology_file.h"
 #include "common/base/files.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
 #include "frontend/review/review.h"
 #include "model/configuration/topology_check.h"
+#include "model/text/words.h"
 #include "model/types/host_names.h"
 #include "model/types/rack_rules.h"
 

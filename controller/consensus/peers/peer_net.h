@@ -17,7 +17,7 @@
 #include "controller/consensus/peers/peer_links.h"
 #include "controller/consensus/peers/transport.h"
 #include "common/net/names.h"
-#include "common/net/tls.h"
+#include "model/tls/tls.h"
 
 namespace xce::consensus {
 

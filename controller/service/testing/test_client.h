@@ -16,7 +16,7 @@
 
 #include "model/types/types.h"
 #include "common/net/frame.h"
-#include "common/net/tls.h"
+#include "model/tls/tls.h"
 #include "model/schema/client.capnp.h"
 
 namespace xce::service::testing {

@@ -93,7 +93,7 @@ def run(*command: object, stdin: bytes = b"") -> bytes:
 def without_expired(files: Files, now_s: float) -> Files:
     """Drops the records of expired certificates, because a secret holds at most 1 MiB.
 
-    common/net/ledger.h describes the two files.
+    model/tls/ledger.h describes the two files.
     """
     records = re.findall(rb"(?m)^issued (\d+) \S+ (\S+)$", files.get("ledger.txt", b""))
     expired = {serial for expiry_s, serial in records if int(expiry_s) < now_s}

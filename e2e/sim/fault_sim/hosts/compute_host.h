@@ -9,12 +9,12 @@
 #include <string>
 #include <vector>
 
-#include "common/stream/stop_kind.h"
 #include "e2e/sim/fault_sim/hosts/simulated_gpus.h"
 #include "e2e/sim/fault_sim/network.h"
 #include "e2e/sim/fault_sim/os/clients.h"
 #include "e2e/sim/fault_sim/os/clock.h"
 #include "e2e/sim/fault_sim/world.h"
+#include "model/stream/stop_kind.h"
 #include "model/types/host.h"
 
 namespace xce::sim {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "common/stream/stop_kind.h"
+#include "model/stream/stop_kind.h"
 #include "model/types/job.h"
 
 namespace xce::sim {
