@@ -2,7 +2,7 @@
 // a record with a right checksum around any body.
 #include "fuzz/fuzz.h"
 #include "common/base/crc32c.h"
-#include "worker/shepherd/record.h"
+#include "worker/common/record.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using xce::fuzz::require;

@@ -15,8 +15,8 @@
 #include "common/base/unique_fd.h"
 #include "libxce/client/testing/mock_master.h"
 #include "libxce/client/testing/program.h"
-#include "worker/shepherd/job_files.h"
-#include "worker/shepherd/record.h"
+#include "worker/common/job_files.h"
+#include "worker/common/record.h"
 #include "worker/shepherd/shepherd.h"
 
 namespace xce {

@@ -19,7 +19,7 @@
 #include "model/wire/by_fields.h"
 #include "model/wire/since.h"
 #include "model/wire/testing/fill.h"
-#include "worker/shepherd/job_files.h"
+#include "worker/common/job_files.h"
 
 namespace xce {
 namespace {

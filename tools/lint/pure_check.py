@@ -23,6 +23,7 @@ PURE = [
     "model/stream/messages*",
     "controller/state/**/*",
     "scheduler/policy/**/*",
+    "worker/gpu/gpu_obstacle*",
     "worker/lifecycle/**/*",
 ]
 # rare.h counts the owners of a shared value atomically, as std::shared_ptr does.

@@ -21,7 +21,7 @@
 #include "worker/agent/reporter.h"
 #include "worker/agent/supervisor.h"
 #include "worker/shepherd/lease.h"
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/process_tree.h"
 
 namespace xce::worker {
 

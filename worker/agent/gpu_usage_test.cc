@@ -5,8 +5,8 @@
 #include <fstream>
 #include <functional>
 
-#include "worker/agent/gpu_loads.h"
 #include "worker/agent/outbox.h"
+#include "worker/gpu/gpu_loads.h"
 #include "worker/lifecycle/gpu_meter.h"
 
 namespace xce::worker {

@@ -7,7 +7,7 @@
 #include "absl/strings/strip.h"
 #include "common/base/hash.h"
 #include "common/base/new_file.h"
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/process_tree.h"
 
 namespace xce::worker {
 namespace {

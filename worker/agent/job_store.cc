@@ -25,7 +25,7 @@
 #include "worker/agent/request_variables.h"
 #include "worker/lifecycle/orders.h"
 #include "worker/shepherd/host_addresses.h"
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/process_tree.h"
 #include "worker/shepherd/shepherd.h"
 
 namespace xce::worker {

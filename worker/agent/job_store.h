@@ -12,12 +12,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "model/types/job.h"
-#include "worker/agent/gpu_inventory.h"
+#include "worker/gpu/gpu_inventory.h"
 #include "worker/agent/users.h"
 #include "worker/lifecycle/job_host.h"
 #include "worker/lifecycle/lifecycle.h"
-#include "worker/shepherd/gpus.h"
-#include "worker/shepherd/job_files.h"
+#include "worker/gpu/gpus.h"
+#include "worker/common/job_files.h"
 
 namespace xce::worker {
 

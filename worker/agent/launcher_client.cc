@@ -13,7 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "worker/shepherd/job_cgroup.h"
-#include "worker/shepherd/job_files.h"
+#include "worker/common/job_files.h"
 
 namespace xce::worker {
 namespace {

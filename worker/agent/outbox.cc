@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/utf8.h"
 #include "model/wire/by_fields.h"
-#include "worker/shepherd/release_0_1.h"
+#include "worker/common/release_0_1.h"
 
 namespace xce::worker {
 namespace {

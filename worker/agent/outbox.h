@@ -28,7 +28,7 @@
 #include "worker/agent/outbox_file.h"
 #include "worker/lifecycle/journal.h"
 #include "worker/lifecycle/lifecycle.h"
-#include "worker/shepherd/record.h"
+#include "worker/common/record.h"
 
 namespace xce::worker {
 

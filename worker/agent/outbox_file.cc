@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/new_file.h"
 #include "common/base/unique_fd.h"
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/process_tree.h"
 
 namespace xce::worker {
 namespace {

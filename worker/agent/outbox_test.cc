@@ -13,7 +13,7 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/process_tree.h"
 
 namespace xce::worker {
 namespace {

@@ -17,7 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/detached.h"
 #include "common/base/site_program.h"
-#include "worker/shepherd/job_files.h"
+#include "worker/common/job_files.h"
 #include "worker/shepherd/mounts.h"
 
 namespace xce::worker {

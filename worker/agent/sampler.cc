@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "worker/agent/clock.h"
-#include "worker/agent/gpu_loads.h"
+#include "worker/gpu/gpu_loads.h"
 
 namespace xce::worker {
 namespace {

@@ -24,8 +24,8 @@
 #include "worker/agent/site_runs.h"
 #include "worker/agent/site_variables.h"
 #include "worker/lifecycle/prologs.h"
-#include "worker/shepherd/process_tree.h"
-#include "worker/shepherd/record.h"
+#include "worker/common/process_tree.h"
+#include "worker/common/record.h"
 
 namespace xce::worker {
 namespace {

@@ -16,11 +16,11 @@
 #include <string>
 #include <vector>
 
-#include "worker/agent/gpu_evidence.h"
+#include "worker/gpu/gpu_evidence.h"
 #include "worker/lifecycle/lifecycle.h"
 #include "worker/lifecycle/prologs.h"
 #include "worker/lifecycle/site_programs.h"
-#include "worker/shepherd/job_files.h"
+#include "worker/common/job_files.h"
 
 namespace xce::worker {
 

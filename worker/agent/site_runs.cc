@@ -14,8 +14,8 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "worker/shepherd/proc_field.h"
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/proc_field.h"
+#include "worker/common/process_tree.h"
 
 namespace xce::worker {
 namespace {

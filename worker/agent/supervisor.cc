@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "worker/agent/local_host.h"
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/process_tree.h"
 
 namespace xce::worker {
 namespace {

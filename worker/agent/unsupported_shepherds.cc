@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "worker/shepherd/job_files.h"
-#include "worker/shepherd/process_tree.h"
-#include "worker/shepherd/record.h"
+#include "worker/common/job_files.h"
+#include "worker/common/process_tree.h"
+#include "worker/common/record.h"
 #include "worker/shepherd/shepherd.h"
 
 namespace xce::worker {

@@ -96,7 +96,7 @@ class JobHost : public SitePrograms {
   // Writes it to a file, for shepherds without that memory and for the next worker process.
   virtual absl::Status write_lease(const Lease& lease) = 0;
 
-  // ---- job directories (worker/shepherd/job_files.h)
+  // ---- job directories (worker/common/job_files.h)
   // Does all that precedes the shepherd: user lookup, prolog, CPU binding, the job's directory.
   // `job` is the attempt itself, or the job of a step.
   virtual Preparation prepare(const Launch& launch, Key job, HeldResources held,

@@ -1,5 +1,5 @@
 // What the worker and a job's shepherd tell each other: the spec of the job, and its status. Their
-// form on disk is in worker/shepherd/job_files.h. PURE.
+// form on disk is in worker/common/job_files.h. PURE.
 #ifndef XCE_WORKER_LIFECYCLE_JOB_RECORDS_H_
 #define XCE_WORKER_LIFECYCLE_JOB_RECORDS_H_
 

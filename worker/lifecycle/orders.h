@@ -1,4 +1,4 @@
-// The lines that carry the worker's orders to a shepherd (worker/shepherd/job_files.h). PURE.
+// The lines that carry the worker's orders to a shepherd (worker/common/job_files.h). PURE.
 #ifndef XCE_WORKER_LIFECYCLE_ORDERS_H_
 #define XCE_WORKER_LIFECYCLE_ORDERS_H_
 

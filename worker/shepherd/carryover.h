@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
+#include "worker/common/job_files.h"
 #include "worker/shepherd/job_cgroup.h"
-#include "worker/shepherd/job_files.h"
 #include "worker/shepherd/shepherd.h"
 
 namespace xce::worker {

@@ -10,7 +10,7 @@
 #include "controller/service/testing/cost.h"
 #include "submission/sheet/output_names.h"
 #include "submission/sheet/sheet_rows.h"
-#include "worker/shepherd/container_command.h"
+#include "worker/container/container_command.h"
 #include "worker/shepherd/login_variables.h"
 #include "worker/shepherd/own_variables.h"
 #include "worker/shepherd/slurm_variables.h"

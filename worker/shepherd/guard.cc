@@ -12,7 +12,7 @@
 
 #include "worker/lifecycle/guarding.h"
 #include "worker/shepherd/lease.h"
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/process_tree.h"
 #include "worker/shepherd/system_clocks.h"
 
 namespace xce::worker {

@@ -7,7 +7,7 @@
 
 #include <sys/types.h>
 
-#include "worker/shepherd/job_files.h"
+#include "worker/common/job_files.h"
 #include "worker/shepherd/lease.h"
 
 namespace xce::worker {

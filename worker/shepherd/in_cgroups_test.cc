@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <utility>
 
-#include "worker/shepherd/gpus.h"
+#include "worker/gpu/gpus.h"
 #include "worker/shepherd/job_cgroup.h"
 #include "worker/shepherd/shepherd_testutil.h"
 

@@ -18,7 +18,7 @@
 #include <tuple>
 
 #include "worker/shepherd/device_filter.h"
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/process_tree.h"
 
 namespace xce::worker {
 namespace {

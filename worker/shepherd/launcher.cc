@@ -14,7 +14,7 @@
 #include <cstring>
 
 #include "worker/shepherd/idle_queue.h"
-#include "worker/shepherd/job_files.h"
+#include "worker/common/job_files.h"
 #include "worker/shepherd/shepherd.h"
 
 namespace xce::worker {

@@ -6,8 +6,8 @@
 
 #include <vector>
 
-#include "worker/shepherd/process_tree.h"
-#include "worker/shepherd/record.h"
+#include "worker/common/process_tree.h"
+#include "worker/common/record.h"
 
 namespace xce::worker {
 

@@ -4,7 +4,7 @@
 #include <cstring>
 #include <iostream>
 
-#include "worker/shepherd/container_entry.h"
+#include "worker/container/container_entry.h"
 #include "worker/shepherd/jobs_unit.h"
 #include "worker/shepherd/shepherd.h"
 

@@ -8,7 +8,7 @@
 
 #include "worker/lifecycle/job_end.h"
 #include "worker/shepherd/job_cgroup.h"
-#include "worker/shepherd/job_files.h"
+#include "worker/common/job_files.h"
 
 namespace xce::worker {
 

@@ -23,8 +23,8 @@
 #include <iostream>
 #include <string>
 
-#include "worker/shepherd/job_files.h"
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/job_files.h"
+#include "worker/common/process_tree.h"
 #include "worker/shepherd/start_job.h"
 #include "worker/shepherd/stop_signal.h"
 

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "worker/shepherd/job_cgroup.h"
-#include "worker/shepherd/polled_limits.h"
+#include "worker/common/polled_limits.h"
 #include "worker/shepherd/shepherd_testutil.h"
 
 namespace xce::worker {

@@ -1,5 +1,5 @@
 // Measurements of another user's processes by a root without CAP_SYS_PTRACE, as in a container.
-#include "worker/shepherd/polled_limits.h"
+#include "worker/common/polled_limits.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -20,7 +20,7 @@
 #include <string>
 #include <vector>
 
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/process_tree.h"
 #include "worker/shepherd/shepherd_testutil.h"
 
 namespace xce::worker {

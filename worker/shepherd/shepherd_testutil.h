@@ -20,9 +20,9 @@
 #include <set>
 #include <thread>
 
-#include "worker/shepherd/job_files.h"
+#include "worker/common/job_files.h"
 #include "worker/shepherd/lease.h"
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/process_tree.h"
 #include "worker/shepherd/shepherd.h"
 
 namespace xce::worker {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "worker/shepherd/job_files.h"
+#include "worker/common/job_files.h"
 
 namespace xce::worker {
 

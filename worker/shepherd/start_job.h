@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "worker/shepherd/job_cgroup.h"
-#include "worker/shepherd/job_files.h"
+#include "worker/common/job_files.h"
 
 namespace xce::worker {
 

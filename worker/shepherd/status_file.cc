@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "common/base/unique_fd.h"
-#include "worker/shepherd/job_files.h"
+#include "worker/common/job_files.h"
 
 namespace xce::worker {
 

@@ -5,7 +5,7 @@
 #include <ctime>
 #include <string>
 
-#include "worker/shepherd/job_files.h"
+#include "worker/common/job_files.h"
 
 namespace xce::worker {
 

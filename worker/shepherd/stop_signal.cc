@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "model/stream/stop_mark.h"
-#include "worker/shepherd/container_signals.h"
-#include "worker/shepherd/proc_field.h"
-#include "worker/shepherd/process_tree.h"
+#include "worker/common/proc_field.h"
+#include "worker/common/process_tree.h"
+#include "worker/container/container_signals.h"
 
 namespace xce::worker {
 

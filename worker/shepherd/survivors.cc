@@ -9,9 +9,9 @@
 #include <fstream>
 #include <set>
 
+#include "worker/common/process_tree.h"
+#include "worker/common/record.h"
 #include "worker/shepherd/job_cgroup.h"
-#include "worker/shepherd/process_tree.h"
-#include "worker/shepherd/record.h"
 
 namespace xce::worker {
 namespace {

@@ -21,10 +21,10 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "common/base/status_macros.h"
-#include "worker/shepherd/gpus.h"
+#include "worker/common/process_tree.h"
+#include "worker/gpu/gpus.h"
 #include "worker/shepherd/job_cgroup.h"
 #include "worker/shepherd/mounts.h"
-#include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/shepherd.h"
 #include "worker/ssh/protocol.h"
 

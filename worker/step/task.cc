@@ -18,7 +18,7 @@
 #include "common/base/new_file.h"
 #include "common/base/resource_limits.h"
 #include "model/stream/messages.h"
-#include "worker/shepherd/container_signals.h"
+#include "worker/container/container_signals.h"
 #include "worker/step/pmi2.h"
 #include "worker/step/task_scripts.h"
 

@@ -29,8 +29,8 @@
 #include "common/base/status_macros.h"
 #include "common/base/unique_fd.h"
 #include "frontend/session/terminal.h"
+#include "worker/common/process_tree.h"
 #include "worker/exit_status.h"
-#include "worker/shepherd/process_tree.h"
 
 namespace xce::cli {
 namespace {

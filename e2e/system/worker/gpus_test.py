@@ -6,7 +6,7 @@ from pathlib import Path
 import machine
 from machine import ClusterTest, as_root, wait_until
 
-RECORDED = Path("worker/agent/testdata").absolute()
+RECORDED = Path("worker/gpu/testdata").absolute()
 NVIDIA = f"""
 mkdir -p /dev/nvidia-caps {machine.TOP}/nvidia
 cd {machine.TOP}/nvidia

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "model/types/gpu_devices.h"
 #include "model/types/gpu_fractions.h"
-#include "worker/lifecycle/gpu_obstacle.h"
+#include "worker/gpu/gpu_obstacle.h"
 
 namespace xce::sim {
 

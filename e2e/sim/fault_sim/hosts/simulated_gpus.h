@@ -28,7 +28,7 @@ class SimulatedGpus {
   // The same for a warning, which harms no program.
   void set_warned(const std::string& uuid, bool warned);
 
-  // These two stand in for those of worker/agent/gpu_inventory.h.
+  // These two stand in for those of worker/gpu/gpu_inventory.h.
   void announce(HostAttrs* host);
   std::optional<CodedText> obstacle_to(const Alloc& alloc, bool is_step) const;
   // `on_change` is called when the last announcement has become wrong. It may be empty.
