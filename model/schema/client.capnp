@@ -779,6 +779,8 @@ struct Step $model {
   hostAddresses @17 :Text $since("0.6") $public $anyDaemon $rare $json("hidden");
   # the time limit that it asked for, which a change of its job's limit keeps; 0: none. The controllers fill it in
   ownTimeLimitS @18 :UInt32 $since("0.6") $public $anyDaemon $json("hidden");
+  # of a request: refuse the step if it cannot start at once, and name the free CPUs. It is not stored
+  neverWaits @19 :Bool $since("0.8") $public $anyDaemon $json("hidden");
 }
 enum StepShare $model {              # of the job's CPUs on its host
   none @0;                    # it shares them with all other steps, and starts at once
@@ -1888,6 +1890,8 @@ struct HelloReply $model {
   slurmRelease @12 :Text $since("0.6");  # the cluster's; the answer is sent again when it changes
   baseRelease @13 :BaseRelease $since("0.7");
   earlierBaseRelease @14 :BaseRelease $since("0.7");  # of the jobs that have no compatibility
+  # half of a limit on this user's connections is in use, so a client that only waits should disconnect and poll
+  crowded @15 :Bool $since("0.8");
 }
 struct BackupPart $model {  # of the bytes of a backup; the answer to `backup` has none
   id @0 :UInt64;  # for the next backupRead, on the same connection
