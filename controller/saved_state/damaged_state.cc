@@ -14,6 +14,7 @@
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/compat/rules.h"
 #include "model/schema/snapshot.capnp.h"
+#include "model/types/cluster_name.h"
 
 namespace xce::service {
 namespace {
@@ -56,7 +57,7 @@ struct ClusterNames {
   wire::Compatibility earlier_compatibility = wire::Compatibility::UNSET;
   wire::BaseRelease base_release = wire::BaseRelease::UNSET;
   wire::BaseRelease earlier_base_release = wire::BaseRelease::UNSET;
-  std::string slurm_release;
+  std::string slurm_release, cluster_name;
 };
 
 struct RecordKind {
@@ -84,6 +85,8 @@ RecordKind kind_of_record(std::string_view record) {
     };
     if (totals.getSlurmRelease().size() == 5)
       kind.names.slurm_release = totals.getSlurmRelease().cStr();
+    if (is_cluster_name(totals.getClusterName().cStr()))
+      kind.names.cluster_name = totals.getClusterName().cStr();
     if (!is_valid(totals.getCompatibility()) || !is_valid(totals.getEarlierCompatibility())) return;
     kind.names.compatibility = totals.getCompatibility();
     kind.names.earlier_compatibility = totals.getEarlierCompatibility();
@@ -200,6 +203,7 @@ class CounterSurvey final : public state::StateBuilder {
       totals.setBaseRelease(names.base_release);
       totals.setEarlierBaseRelease(names.earlier_base_release);
       if (!names.slurm_release.empty()) totals.setSlurmRelease(names.slurm_release);
+      if (!names.cluster_name.empty()) totals.setClusterName(names.cluster_name);
       totals.setApplied(counters_.applied);
       totals.setNowMs(counters_.now_ms);
       totals.setServedMs(counters_.now_ms);

@@ -80,6 +80,7 @@ class Encoder final : public state::StateSink {
       to.setBaseRelease(static_cast<wire::BaseRelease>(from.meanings.base));
       to.setEarlierBaseRelease(static_cast<wire::BaseRelease>(from.meanings.earlier_base));
       if (!from.slurm_release.empty()) to.setSlurmRelease(from.slurm_release);
+      if (!from.cluster_name.empty()) to.setClusterName(from.cluster_name);
       if (const std::vector<JobId>& skipped = from.lineage.skipped_ids; !skipped.empty())
         to.setSkippedIds(kj::arrayPtr(skipped.data(), skipped.size()));
       if (const std::vector<uint64_t>& former = from.lineage.former_ids; !former.empty())
@@ -496,6 +497,7 @@ class Decoder {
     wire::read_value(from.getBaseRelease(), &totals.meanings.base, "base release");
     wire::read_value(from.getEarlierBaseRelease(), &totals.meanings.earlier_base, "base release");
     totals.slurm_release = string_of(from.getSlurmRelease());
+    totals.cluster_name = string_of(from.getClusterName());
     wire::read_value(from.getHostWeights(), &totals.host_weights, "host_weights");
     totals.ledger = read_ledger_head(from.getLedger());
     to_.totals(totals);

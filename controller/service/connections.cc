@@ -309,6 +309,7 @@ HelloReply Connections::hello_body(const Request& request) const {
   body.base_release = meanings.base;
   body.earlier_base_release = meanings.earlier_base;
   body.slurm_release = state_->slurm_release();
+  body.cluster_name = state_->cluster_name();
   const ConnectionInfo* const connection = find(request.conn);
   body.joined = connection != nullptr && connection->joined && hub_->subscribed(request.conn) &&
                 (connection->left_out == 0 || connection->left_out > state_->version());
@@ -330,9 +331,11 @@ void Connections::announce_members() {
   std::vector<HostPort> current = members();
   const state::Meanings meanings = state_->meanings();
   if (current == announced_members_ && meanings == announced_meanings_ &&
-      state_->slurm_release() == announced_slurm_release_)
+      state_->slurm_release() == announced_slurm_release_ &&
+      state_->cluster_name() == announced_cluster_name_)
     return;
   announced_slurm_release_ = state_->slurm_release();
+  announced_cluster_name_ = state_->cluster_name();
   announced_meanings_ = meanings;
   announced_members_ = std::move(current);
   for (const auto& [id, connection] : connections_) answer_hello_again(id, connection);

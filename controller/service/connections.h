@@ -136,7 +136,7 @@ class Connections {
   std::optional<OlderScheduler> closed_scheduler_;  // it was active when its connection closed
   std::vector<HostPort> announced_members_;
   state::Meanings announced_meanings_ = state_->meanings();
-  std::string announced_slurm_release_;
+  std::string announced_slurm_release_, announced_cluster_name_;
   uint64_t rights_version_ = 0;
   std::deque<std::pair<uint64_t, ConnId>> announcements_;  // by the time at which they are due
 };

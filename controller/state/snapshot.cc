@@ -25,6 +25,7 @@ void State::save(StateSink& sink) const {
   totals.lineage = tables.lineage;
   totals.meanings = tables.meanings;
   totals.slurm_release = tables.slurm_release;
+  totals.cluster_name = tables.cluster_name;
   totals.to_notify.assign(tables.jobs.to_notify().begin(), tables.jobs.to_notify().end());
   totals.host_weights = tables.host_weights.lists();
   totals.ledger = tables.ledger.head();
@@ -98,6 +99,7 @@ void StateBuilder::totals(const SavedTotals& totals) {
   if (!tables.follows(rule::kBaseRelease))
     tables.meanings.base = tables.meanings.earlier_base = BaseRelease::kUnset;
   tables.slurm_release = totals.slurm_release;
+  tables.cluster_name = totals.cluster_name;
   tables.host_weights.change(totals.host_weights);
   tables.ledger.restore(totals.ledger);
   tables.jobs.restore_counts(totals.next_job, totals.finished);

@@ -30,7 +30,7 @@ struct SavedTotals {
   State::Scheduler scheduler;
   Lineage lineage;
   Meanings meanings;
-  std::string slurm_release;
+  std::string slurm_release, cluster_name;
   std::vector<HostWeight> host_weights;
   std::vector<JobId> to_notify;
   LedgerHead ledger;

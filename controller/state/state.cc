@@ -498,6 +498,7 @@ const State::Scheduler& State::scheduler() const { return impl_->tables.schedule
 const Lineage& State::lineage() const { return impl_->tables.lineage; }
 Meanings State::meanings() const { return impl_->tables.meanings.at(version()); }
 const std::string& State::slurm_release() const { return impl_->tables.slurm_release; }
+const std::string& State::cluster_name() const { return impl_->tables.cluster_name; }
 int64_t State::now_ms() const { return impl_->tables.now_ms; }
 Index State::applied() const { return impl_->tables.applied; }
 ClusterVersion State::version() const {

@@ -411,6 +411,10 @@ std::string Context::current_master() {
   return look([](const Engine& engine) { return engine.primary(); });
 }
 
+std::string Context::cluster_name() {
+  return look([](const Engine& engine) { return engine.cluster_name(); });
+}
+
 std::string Context::slurm_release() {
   return look([](const Engine& engine) { return engine.slurm_release(); });
 }

@@ -253,6 +253,7 @@ int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out) {
 }
 
 std::string slurm_release(xcecli_ctx_t ctx) { return ctx == nullptr ? "" : ctx->slurm_release(); }
+std::string cluster_name(xcecli_ctx_t ctx) { return ctx == nullptr ? "" : ctx->cluster_name(); }
 
 int output(xcecli_ctx_t ctx, const OutputRequest& request, OutputChunk* out) {
   const int rc = read(

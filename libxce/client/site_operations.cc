@@ -83,6 +83,7 @@ int configuration(xcecli_ctx_t ctx, ConfigPage* out) {
       changed = changed || (whole.digest != 0 && whole.digest != page.digest);
       whole.digest = page.digest;
       whole.configuration.slurm_release = page.configuration.slurm_release;
+      whole.configuration.cluster_name = page.configuration.cluster_name;
       if (!page.configuration.access.empty())
         whole.configuration.access = page.configuration.access;
       if (!page.configuration.host_weights.empty())

@@ -320,7 +320,10 @@ void Engine::received(ConnectionId id, const ReplyHeader& reply, int64_t now_ms)
   if (reply.seq != kHelloSeq && is_spare(id)) return;
   if (reply.seq == kHelloSeq && id != link_.id) consider_spare(id, reply);
   if (id == link_.id) {
-    if (reply.seq == kHelloSeq && reply.status == 0) slurm_release_ = reply.slurm_release;
+    if (reply.seq == kHelloSeq && reply.status == 0) {
+      slurm_release_ = reply.slurm_release;
+      cluster_name_ = reply.cluster_name;
+    }
     if (reply.seq == kHelloSeq || !spares_planned_) {
       learn(reply.members);  // they may have changed
       plan_spares();

@@ -99,6 +99,7 @@ struct ReplyHeader {
   std::string release = {};  // of hello: the controller's; "": it names none
   bool is_older = false;     // that release, than this client's
   std::string slurm_release = {};  // of hello
+  std::string cluster_name = {};  // of hello
 };
 
 struct CallResult {
@@ -188,6 +189,7 @@ class Engine {
   std::string primary() const;  // "host:port", or "" without a connection
   // As the last primary reported it in its HelloReply; "" before the first connection.
   const std::string& slurm_release() const { return slurm_release_; }
+  const std::string& cluster_name() const { return cluster_name_; }
   // Before it hands in a reply on a spare, the driver checks that it would still accept that
   // controller's certificate. If not, it closes the connection and calls closed().
   bool is_spare(ConnectionId connection) const { return spares_.address_of(connection) != nullptr; }
@@ -304,7 +306,7 @@ class Engine {
   void release(ConnectionId id);  // hangs up, unless it is a spare
 
   const std::vector<Address> candidates_;
-  std::string slurm_release_;
+  std::string slurm_release_, cluster_name_;
   const FailoverConfig config_;
   const std::function<double()> random_;
   int64_t now_ms_ = 0, last_tick_ms_ = 0;

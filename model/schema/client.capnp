@@ -539,6 +539,8 @@ struct AttemptLog $model $hasEmpty $outOfLine {
   stoppingMs @42 :Int64 $since("0.7") $public $json("hidden");
   # the length of a preemption's notice, in which only the steps have had SIGTERM; 0: there is none, or it is over
   noticeS @43 :UInt32 $since("0.7") $public $json("hidden");
+  # the bits of JobOptions.mailEvents whose mail is still to be sent
+  mailsDue @44 :UInt32 $since("0.8") $public $json("hidden");
 }
 
 # What few jobs ask for.
@@ -697,6 +699,11 @@ struct JobOptions $model $hasEmpty $outOfLine {
       $description("with total_gpus: memory per GPU in MiB, instead of memory_mb");
   # the controllers have set `exclusive` and wholeHosts for Queue.exclusive
   exclusiveByQueue @73 :Bool $since("0.7") $public $anyDaemon $json("hidden");
+  waitForHosts @74 :Bool $since("0.8") $public $anyDaemon
+      $description("accept the job even if the cluster's present hosts could never run it");
+  # bits of MailEvent (model/types/mail_events.h)
+  mailEvents @75 :UInt32 $since("0.8") $public $scheduler("mail before a job's end")
+      $description("when else to send mail, as a sum: 1 at the start, 2 at a requeue, and 4 for no mail at the end");
 }
 
 struct JobPart $model {
@@ -1556,6 +1563,7 @@ struct Configuration $model $outOfLine {
   baseRelease @11 :BaseRelease $since("0.7") $anyDaemon $json("hidden");  # for the replay of logs of 0.7
   # in a change: hosts that it does not name keep their weights, and removed ones get the default
   hostWeights @12 :List(HostWeight) $since("0.7") $scheduler("host weights") $rare;
+  clusterName @13 :Text $since("0.8") $anyDaemon $description("see Cluster; empty: unchanged");
 }
 struct ConfigPage $model {
   configuration @0 :Configuration;
@@ -1892,6 +1900,7 @@ struct HelloReply $model {
   earlierBaseRelease @14 :BaseRelease $since("0.7");  # of the jobs that have no compatibility
   # half of a limit on this user's connections is in use, so a client that only waits should disconnect and poll
   crowded @15 :Bool $since("0.8");
+  clusterName @16 :Text $since("0.8");  # like slurmRelease
 }
 struct BackupPart $model {  # of the bytes of a backup; the answer to `backup` has none
   id @0 :UInt64;  # for the next backupRead, on the same connection
@@ -1963,6 +1972,7 @@ struct ClusterStatus $model $outOfLine {
   slurmRelease @26 :Text $since("0.6") $description("release that the Slurm commands report, such as 25.11; empty: 24.11");
   # the cluster's, "0.2": see docs/internals/storage.md
   version @21 :Text $description("cluster version; every controller must run this release or a newer one");
+  clusterName @28 :Text $since("0.8") $description("name that the Slurm commands report and accept; empty: xce");
 }
 struct Alarm $model {  # a condition that needs an administrator
   message @0 :Text $description("what is wrong");

@@ -57,6 +57,7 @@ struct SavedTotals {
   baseRelease @21 :Client.BaseRelease $Client.since("0.7");  # with the next one: controller/state/compat/meanings.h
   earlierBaseRelease @22 :Client.BaseRelease $Client.since("0.7");
   hostWeights @23 :List(Client.HostWeight) $Client.since("0.7");
+  clusterName @24 :Text $Client.since("0.8");
 }
 
 struct SavedHost { host @0 :Client.Host; shrunk @1 :Bool; holder @2 :UInt64; }

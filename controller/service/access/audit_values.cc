@@ -59,6 +59,7 @@ struct FieldsOf {
     fields["private_data"] = settings.access.private_data;
     fields["blocked_users"] = settings.access.blocked_users;
     fields["slurm_release"] = settings.slurm_release;
+    fields["cluster_name"] = settings.cluster_name;
     fields["default_queue"] = settings.default_queue;
     for (const HostWeight& list : settings.host_weights)
       fields["hosts of weight " + std::to_string(list.weight)] = list.hosts;

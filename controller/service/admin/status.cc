@@ -59,6 +59,7 @@ ClusterStatus StatusReporter::cluster_status() const {
   status.ready = node_->serving();
   status.version = version_text(state_->version());
   status.slurm_release = state_->slurm_release();
+  status.cluster_name = state_->cluster_name();
   status.disk = node_->disk();
   if (!node_->serving() || !scheduler_->gone()) status.scheduler = state_->scheduler().name;
   status.alarms = alarms_->list();

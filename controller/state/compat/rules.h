@@ -242,6 +242,8 @@ inline constexpr Rule kWarnedAttempts{kVersion07};
 // No record has the meanings of an earlier release (upgrade_0_8.h). A closed queue does not hold a
 // job's automatic restart, and more shards than one GPU has are refused.
 inline constexpr Rule kOneBehavior{kVersion08};
+// A new job that is most likely a mistake is refused (mistakes.h), and "~/" in its paths is expanded.
+inline constexpr Rule kRefusedMistakes{kVersion08};
 // A restore revokes all earlier tokens.
 inline constexpr Rule kRestoreRevokesTokens{kVersion08};
 // A stray instance is stopped only after the jobs of the host that has joined under its name.

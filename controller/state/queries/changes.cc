@@ -36,6 +36,7 @@ const Record* find_in(const std::map<std::string, Record>& records, const std::s
 
 ClusterSettings cluster_settings(const Tables& tables) {
   ClusterSettings settings{tables.access, tables.slurm_release, ""};
+  settings.cluster_name = tables.cluster_name;
   settings.host_weights = tables.host_weights.lists();
   for (const auto& [name, queue] : tables.queues) {
     if (queue.is_default) settings.default_queue = name;

@@ -25,6 +25,7 @@ struct ClusterSettings {
   AccessPolicy access;
   std::string slurm_release, default_queue;
   std::vector<HostWeight> host_weights = {};
+  std::string cluster_name = {};
 };
 struct UserSettings {
   std::string default_account;

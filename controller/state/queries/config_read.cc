@@ -109,6 +109,7 @@ ConfigPage read_configuration(const Tables& tables, PolicyHashes* hashes, const 
   ConfigPage page;
   page.digest = digest_with(tables, hashes->sum());
   page.configuration.slurm_release = tables.slurm_release;
+  page.configuration.cluster_name = tables.cluster_name;
   if (after.empty()) page.configuration.access = tables.access;
   if (after.empty()) page.configuration.host_weights = tables.host_weights.lists();
   next_after->clear();

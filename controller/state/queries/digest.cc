@@ -76,6 +76,7 @@ class Sample {
     if (tables.follows(rule::kBaseRelease))
       hash_.all(tables.meanings.base, tables.meanings.earlier_base);
     if (!tables.slurm_release.empty()) hash_.all(tables.slurm_release);
+    if (!tables.cluster_name.empty()) hash_.all(tables.cluster_name);
     if (!tables.access.empty()) hash_.all(tables.access);
     for (const HostWeight& list : tables.host_weights.lists()) hash_.add(list);
     if (!tables.tokens.empty()) hash_.all(tables.tokens.size());

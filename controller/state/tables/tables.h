@@ -74,6 +74,7 @@ struct Tables {
   ClusterVersion version = kFirstVersion;  // by whose rules entries are applied (rules.h)
   Meanings meanings;
   std::string slurm_release;  // that the Slurm commands imitate, such as "24.11"; may be empty
+  std::string cluster_name;   // may be empty
 
   std::function<void()> on_progress;  // set only during State::apply(); may be empty
   mutable size_t progress = 0;

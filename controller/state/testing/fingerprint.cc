@@ -45,6 +45,7 @@ std::string State::fingerprint() const {
   if (tables.meanings.base != BaseRelease::kUnset)
     digest.all(tables.meanings.base, tables.meanings.earlier_base);
   if (!tables.slurm_release.empty()) digest.all(tables.slurm_release);
+  if (!tables.cluster_name.empty()) digest.all(tables.cluster_name);
   if (!tables.access.empty()) digest.add(tables.access);
   for (const HostWeight& list : tables.host_weights.lists()) digest.add(list);
   for (const auto& [key, token] : tables.tokens) digest.add(token);

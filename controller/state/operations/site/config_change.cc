@@ -16,8 +16,10 @@
 #include "model/accounting/budget.h"
 #include "model/codes/access.h"
 #include "model/codes/compatibility.h"
+#include "model/codes/mistakes.h"
 #include "model/codes/site.h"
 #include "model/configuration/records.h"
+#include "model/types/cluster_name.h"
 
 namespace xce::state {
 namespace {
@@ -116,6 +118,9 @@ Result change_config(ApplyContext& context, const Command& command, const Config
   const std::string& slurm_release = change.put.slurm_release;
   if (!slurm_release.empty() && !has_form_of_slurm_release(slurm_release))
     return refuse(code::kInvalidSlurmRelease());
+  const std::string& cluster_name = change.put.cluster_name;
+  if (!cluster_name.empty() && !is_cluster_name(cluster_name))
+    return refuse(code::kInvalidClusterName(kMaxClusterNameBytes));
   AccessPolicy access =
       authz::changed_policy(context.tables.access, change.put.access, change.remove.access);
   if (CodedText why = authz::check_policy(access); !why.empty()) return refuse(why);
@@ -141,6 +146,8 @@ Result change_config(ApplyContext& context, const Command& command, const Config
     context.tables.meanings.current = change.put.compatibility;
   if (!change.remove.slurm_release.empty()) context.tables.slurm_release.clear();
   if (!slurm_release.empty()) context.tables.slurm_release = slurm_release;
+  if (!change.remove.cluster_name.empty()) context.tables.cluster_name.clear();
+  if (!cluster_name.empty()) context.tables.cluster_name = cluster_name;
   each_record(change.remove, [&context](const auto& record) { erase_record(context, record); });
   each_record(put, [&context](const auto& record) { store_record(context, record); });
   if (changes_weights || !put.topology.empty() || !change.remove.topology.empty())
