@@ -234,6 +234,7 @@ struct Join $model {
   instanceKey @10 :Text $since("0.5");  # set by the primary: the Instance.key in the worker's certificate; empty: none
   hostKey @11 :Text $since("0.5");  # set by the primary: see Instance
   term @14 :UInt64 $since("0.7");  # of a worker or scheduler, set by the primary: its Raft term
+  results @15 :List(UInt64) $since("0.8");  # of a worker: jobs whose final reports follow this join
 }
 
 struct HostAttrs $model $outOfLine {
@@ -373,7 +374,7 @@ struct Recovery $model $hasEmpty {
   retryMemoryPercent @5 :UInt32 $public
       $description("percentage of memory to add when the job is retried after running out of memory");
   graceS @6 :UInt32 $public $worker("grace periods") $json("none")
-      $description("seconds between SIGTERM and SIGKILL; null or 0: the queue's setting, or 5 if the queue has none");
+      $description("seconds between SIGTERM and SIGKILL; null or 0: the queue's setting, or 30 if the queue has none");
   progressTimeoutS @7 :UInt32 $public $json("none")
       $description("restart the job after this many seconds without a checkpoint or progress report; null or 0: "
                    "never");
@@ -541,6 +542,14 @@ struct AttemptLog $model $hasEmpty $outOfLine {
   noticeS @43 :UInt32 $since("0.7") $public $json("hidden");
   # the bits of JobOptions.mailEvents whose mail is still to be sent
   mailsDue @44 :UInt32 $since("0.8") $public $json("hidden");
+  # the last of Job.signals, oldest first, which the worker has not confirmed (model/types/signals.h)
+  pendingSignals @45 :List(UInt32) $since("0.8") $public $anyDaemon $rare $json("hidden");
+  # the controllers have signalled, stopped or refused work of the attempt while its script may have been running
+  disturbed @46 :Bool $since("0.8") $public $anyDaemon $json("hidden");
+  # when the controllers ended the newest attempt without its script's result; 0: its outcome was observed
+  assumedMs @47 :Int64 $since("0.8") $public $anyDaemon $json("hidden");
+  # the allocation of that attempt, while the job waits for the next one
+  assumedAllocs @48 :List(Alloc) $since("0.8") $public $anyDaemon $rare $json("hidden");
 }
 
 # What few jobs ask for.
@@ -908,6 +917,8 @@ struct Job $model $outOfLine {
   keptMeanings @42 :UInt32 $since("0.7") $public $cxxType("uint8_t") $json("hidden");
   # the script's shepherd decides whether the current attempt was stopped (e2e/sim/verdict/README.md)
   byVerdict @43 :Bool $since("0.7") $public $json("hidden");
+  # restores since its newest attempt was placed. The number of the next one skips ahead (model/types/attempt_numbers.h)
+  restores @44 :UInt32 $since("0.8") $public $anyDaemon $cxxType("uint8_t") $json("hidden");
 }
 
 # In data from before 0.8: the release whose meanings a cluster had.
@@ -1223,7 +1234,7 @@ struct Queue $model $outOfLine {
   requeue @27 :Bool $since("0.4")
       $description("whether batch jobs are requeued when a host is lost, unless they forbid it");
   graceS @28 :UInt32 $since("0.4") $json("none")
-      $description("time between SIGTERM and SIGKILL (default: 5 seconds); a job may ask for less, but not more");
+      $description("time between SIGTERM and SIGKILL (default: 30 seconds); a job may ask for less, but not more");
   idleGpuWarnS @29 :UInt32 $since("0.5") $anyDaemon $json("none")
       $description("warn a job when all its GPUs have been idle this long");
   # it is ended then; 0: never
@@ -1788,6 +1799,7 @@ enum SiteEvent $model { none @0; prologFailed @1; epilogFailed @2; epilogEnded @
 enum NotifyKind $model {
   start @0; finish @1; fail @2; stop @3; chkpt @4; resumed @5;
   stopping @6 $since("0.7");  # the script's shepherd found it running, and has begun to stop it. Only with Job.byVerdict
+  signalled @7 $since("0.8");  # confirms AttemptLog.pendingSignals
 }
 struct Notify $model {
   host @0 :Text;
@@ -1821,6 +1833,7 @@ struct Report $model {
   stopCause @20 :StopCause $since("0.7");
   stopHost @21 :Text $since("0.7");  # the host at fault, with hostLost
   inNotice @22 :Bool $since("0.7");  # the script may run until AttemptLog.noticeS has passed. Another report follows then
+  signals @23 :UInt32 $since("0.8");  # of signalled: the shepherd has the first of Job.signals, up to this number
 }
 
 struct BackupRead $model $cxxName("BackupPosition") {

@@ -216,6 +216,7 @@ class FakeLink : public client::Link {
       case NotifyKind::kStop: job.state = JobState::kSuspended; break;
       case NotifyKind::kFinish:
       case NotifyKind::kFail: job.state = report.outcome; break;
+      case NotifyKind::kSignalled:
       case NotifyKind::kStopping:
       case NotifyKind::kChkpt: break;
     }
