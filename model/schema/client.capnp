@@ -848,7 +848,7 @@ struct Usage $model $hasEmpty {
 struct Job $model $outOfLine {
   id @0 :UInt64 $public;
   arrayId @1 :UInt64 $public $json("none")
-      $description("ID of the array's first task; null if the job is not in an array");
+      $description("ID of the job's array; null if the job is not in an array");
   arrayIndex @2 :UInt32 $public $json("mayBeNull");
   spec @3 :JobSpec $public $ownCodec;  # script, args and env only where asked for
   state @4 :JobState $public;
@@ -919,6 +919,8 @@ struct Job $model $outOfLine {
   byVerdict @43 :Bool $since("0.7") $public $json("hidden");
   # restores since its newest attempt was placed. The number of the next one skips ahead (model/types/attempt_numbers.h)
   restores @44 :UInt32 $since("0.8") $public $anyDaemon $cxxType("uint8_t") $json("hidden");
+  # its tasks' IDs begin after arrayId. Otherwise the first task has that ID, as before 0.8
+  ownArrayId @45 :Bool $since("0.8") $public $json("hidden");
 }
 
 # In data from before 0.8: the release whose meanings a cluster had.

@@ -37,4 +37,5 @@ struct Command {
   withRoles @18 :Bool $Client.since("0.6");  # the user's roles apply: controller/state/tables/roles.h
   bearer @19 :Client.Bearer $Client.since("0.7");
   isOwner @20 :Bool $Client.since("0.7");  # a private cluster's owner, who has an apiserver's role for this command
+  ownArrayId @21 :Bool $Client.since("0.8");  # see Job; the sender and the schedulers know such arrays
 }

@@ -230,6 +230,7 @@ struct Command {
   bool filter_rejected = false;
   JobId origin_job = 0;  // the job from inside which it was sent; 0: none
   uint32_t origin_attempt = 0;
+  bool own_array_id = false;  // for Job::own_array_id
 
   XCE_DECLARE_OUT_OF_LINE(Command);
 };
@@ -241,6 +242,7 @@ struct Command {
   F(resent, Resent)                      \
   F(filter_message, FilterMessage)       \
   F(filter_rejected, FilterRejected)     \
+  F(own_array_id, OwnArrayId)            \
   F(origin_job, OriginJob)               \
   F(origin_attempt, OriginAttempt)
 

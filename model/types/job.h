@@ -115,6 +115,12 @@ struct Job {
   uint32_t indices_at = 0;  // of the task `id` among the indices
 
   bool stands_for(JobId task) const { return task >= id && task - id < tasks; }
+  // The ID of the first task of its array, whose tasks have consecutive IDs.
+  JobId first_task_id() const { return array_id + (own_array_id ? 1 : 0); }
+  // Whether it answers a request for one job. There, an array's ID means the first task.
+  bool answers_for(JobId asked) const {
+    return stands_for(array_id != 0 && asked == array_id ? first_task_id() : asked);
+  }
 };
 
 static_assert(sizeof(Job) <= 544, "a million jobs wait in a cluster");

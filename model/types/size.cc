@@ -71,7 +71,7 @@ bool is_about_rules([[maybe_unused]] const T& value, [[maybe_unused]] const void
   if constexpr (std::is_same_v<T, Job>)
     return field == &value.compatibility || field == &value.slurm_rules ||
            field == &value.behind_others || field == &value.kept_meanings ||
-           field == &value.by_verdict;
+           field == &value.own_array_id || field == &value.by_verdict;
   if constexpr (std::is_same_v<T, Reservation>) return field == &value.compatibility;
   if constexpr (std::is_same_v<T, Configuration>)
     return field == &value.compatibility || field == &value.base_release;
