@@ -504,7 +504,7 @@ struct AttemptLog $model $hasEmpty $outOfLine {
   outputStart @22 :OutputStart $since("0.5") $public $rare $json("hidden");
   # the length of the attempt's finished pauses, which its time limit and its bill omit
   suspendedMs @27 :UInt64 $since("0.5") $public
-      $description("length of the current attempt's finished suspensions by an administrator");
+      $description("length of the current attempt's finished pauses, by an administrator or for an expired lease");
   # when an administrator suspended it; 0: it is not paused
   pausedAtMs @28 :Int64 $since("0.5") $public $jsonName("suspend_ms")
       $description("time at which an administrator's current suspension began");
@@ -550,6 +550,8 @@ struct AttemptLog $model $hasEmpty $outOfLine {
   assumedMs @47 :Int64 $since("0.8") $public $anyDaemon $json("hidden");
   # the allocation of that attempt, while the job waits for the next one
   assumedAllocs @48 :List(Alloc) $since("0.8") $public $anyDaemon $rare $json("hidden");
+  # the part of suspendedMs in which its shepherd paused it for an expired lease
+  leasePausedS @49 :UInt32 $since("0.8") $public $anyDaemon $json("hidden");
 }
 
 # What few jobs ask for.
@@ -1019,8 +1021,8 @@ struct Host $model $outOfLine {
   outboxApplied @7 :UInt64 $json("hidden");  # reports up to here are applied
   # its jobs with requeue may run so long after a hello of its worker; 0: for ever
   leaseMs @12 :UInt32
-      $description("if this host loses contact with the primary controller, requeueable jobs keep running for this "
-                   "many milliseconds; 0: no limit");
+      $description("if this host loses contact with the primary controller, jobs that can restart are paused after this "
+                   "many milliseconds; 0: never");
   modifyIndex @9 :UInt64;
   shortLeaseMs @13 :UInt32 $since("0.4")
       $description("if this host loses contact with the primary controller, jobs with the expedite option keep "
@@ -1234,7 +1236,7 @@ struct Queue $model $outOfLine {
   billingWeights @25 :Text $since("0.4")
       $description("cost of each resource for billing (default: only CPUs), such as cpu=1,mem=0.25G,gres/gpu=8");
   requeue @27 :Bool $since("0.4")
-      $description("whether batch jobs are requeued when a host is lost, unless they forbid it");
+      $description("whether batch jobs restart by default when a host is lost; if unset, only those of sbatch do");
   graceS @28 :UInt32 $since("0.4") $json("none")
       $description("time between SIGTERM and SIGKILL (default: 30 seconds); a job may ask for less, but not more");
   idleGpuWarnS @29 :UInt32 $since("0.5") $anyDaemon $json("none")
@@ -1260,6 +1262,9 @@ struct Queue $model $outOfLine {
   exclusive @37 :Bool $since("0.7") $anyDaemon $description("whether each job gets whole hosts");
   # for the replay of logs of 0.7 (controller/state/compat/grace_time.h)
   graceTimeIsNotice @38 :Bool $since("0.7") $anyDaemon $json("hidden");
+  # It is one setting with requeue, and shares its bit in QueueCtrl.mask.
+  noRequeue @39 :Bool $since("0.8") $anyDaemon
+      $description("whether jobs of sbatch get --no-requeue by default; set together with requeue");
 }
 
 struct User $model {
@@ -1802,6 +1807,7 @@ enum NotifyKind $model {
   start @0; finish @1; fail @2; stop @3; chkpt @4; resumed @5;
   stopping @6 $since("0.7");  # the script's shepherd found it running, and has begun to stop it. Only with Job.byVerdict
   signalled @7 $since("0.8");  # confirms AttemptLog.pendingSignals
+  leasePause @8 $since("0.8");  # the shepherd has continued the attempt after its lease had expired
 }
 struct Notify $model {
   host @0 :Text;
@@ -1836,6 +1842,7 @@ struct Report $model {
   stopHost @21 :Text $since("0.7");  # the host at fault, with hostLost
   inNotice @22 :Bool $since("0.7");  # the script may run until AttemptLog.noticeS has passed. Another report follows then
   signals @23 :UInt32 $since("0.8");  # of signalled: the shepherd has the first of Job.signals, up to this number
+  leasePausedS @24 :UInt32 $since("0.8");  # of leasePause: the length of all such pauses of the attempt
 }
 
 struct BackupRead $model $cxxName("BackupPosition") {

@@ -217,6 +217,7 @@ class FakeLink : public client::Link {
       case NotifyKind::kFinish:
       case NotifyKind::kFail: job.state = report.outcome; break;
       case NotifyKind::kSignalled:
+      case NotifyKind::kLeasePause:
       case NotifyKind::kStopping:
       case NotifyKind::kChkpt: break;
     }

@@ -278,6 +278,7 @@ void apply_report(ApplyContext& context, const std::string& host, const Report& 
     }
     case NotifyKind::kStopping:
       return record_verdict(context, job, report, time_of(context, report, job.start_ms));
+    case NotifyKind::kLeasePause: return;
     case NotifyKind::kChkpt: job.usage = report.usage; return context.touch(job);
     case NotifyKind::kSignalled: return;
   }
