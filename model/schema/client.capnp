@@ -715,6 +715,10 @@ struct JobOptions $model $hasEmpty $outOfLine {
   # bits of MailEvent (model/types/mail_events.h)
   mailEvents @75 :UInt32 $since("0.8") $public $scheduler("mail before a job's end")
       $description("when else to send mail, as a sum: 1 at the start, 2 at a requeue, and 4 for no mail at the end");
+  # The controllers set these two at admission, for their check at the job's start (site/start_rules.h).
+  # an operator has admitted it although its owner has no access
+  accessByOperator @76 :Bool $since("0.8") $public $anyDaemon $json("hidden");
+  admittedGroups @77 :List(Text) $since("0.8") $anyDaemon $json("hidden");  # the owner's groups that its queues listed
 }
 
 struct JobPart $model {
@@ -1373,6 +1377,11 @@ struct Reservation $model {
   hostCount @18 :UInt32 $since("0.7") $anyDaemon $json("none")
       $description("number of hosts to reserve; XCE chooses them, and replaces those that fail");
   hostsFrom @19 :Text $since("0.7") $anyDaemon $description("queue from whose hosts that number is chosen");
+  userAndAccount @20 :Bool $since("0.8") $scheduler("reservations for a user in an account")
+      $description("a job needs both a listed user and a listed account, instead of either");
+  # a POSIX rule, so that controllers with different time zone databases agree (common/calendar/zone_rule.h)
+  timeZone @21 :Text $since("0.8") $scheduler("reservations that repeat in a time zone")
+      $description("time zone in which it repeats, such as Europe/Berlin; it is stored as a POSIX rule");
 }
 enum Repetition $model { none @0; hourly @1; daily @2; weekly @3; weekday @4; weekend @5; }
 enum ReservationAction $model { create @0; remove @1; update @2 $since("0.5"); }
@@ -1524,6 +1533,8 @@ struct Qos $model {
   minNodes @15 :UInt32 $since("0.7") $anyDaemon $json("none") $description("minimum number of hosts per job");
   minJobCpus @16 :UInt32 $since("0.7") $anyDaemon $json("none") $description("minimum number of CPUs per job");
   minJobGpus @17 :UInt32 $since("0.7") $anyDaemon $json("none") $description("minimum number of GPUs per job");
+  forEveryone @18 :Bool $since("0.8") $anyDaemon
+      $description("whether users may use it whose accounts have no list of QOS");
 }
 struct License $model {
   name @0 :Text;

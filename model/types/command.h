@@ -116,7 +116,9 @@ struct Join {
   F(repeat)                        \
   F(utc_offset_s)                  \
   F(host_count)                    \
-  F(hosts_from)
+  F(hosts_from)                    \
+  F(user_and_account)              \
+  F(time_zone)
 
 #define XCE_NAME_CHANGE(member) member,
 enum class JobChange { XCE_JOB_CHANGES(XCE_NAME_CHANGE, XCE_NAME_CHANGE) kEnd };

@@ -250,6 +250,14 @@ inline constexpr Rule kRestoreRevokesTokens{kVersion08};
 inline constexpr Rule kDrainedStrays{kVersion08};
 // The account of a new or changed job is a short line of text, also in a cluster without accounts.
 inline constexpr Rule kPlainAccountNames{kVersion08};
+// A job's access to its queue, account and QOS is checked again at its start (start_rules.h).
+inline constexpr Rule kAccessAtStart{kVersion08};
+// Without a list of QOS, a user has only "normal" and those that are for everyone.
+inline constexpr Rule kGrantedQos{kVersion08};
+// A QOS that an account loses is also removed from the lists below it (withdrawn_qos.h).
+inline constexpr Rule kQosWithdrawnBelow{kVersion08};
+// A change of a reservation can set its time zone and user_and_account.
+inline constexpr Rule kReservationChangesOf08{kVersion08};
 
 }  // namespace rule
 
