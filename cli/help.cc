@@ -44,8 +44,8 @@ constexpr std::pair<const char*, const char*> kJobOptionTopics[] = {
      "nodes tasks tasks-per-node gpus-per-task total-gpus cpus-per-gpu memory-per-gpu part spread "
      "rank-variables"},
     {"Hosts and racks",
-     "features hosts not-hosts max-racks within max-racks-wait segment spread-segments "
-     "consolidate-segments exclusive-racks"},
+     "features hosts not-hosts wait-for-hosts max-racks within max-racks-wait segment "
+     "spread-segments consolidate-segments exclusive-racks"},
     {"When to start",
      "begin hold priority array-limit after afternotok afterany aftercorr singleton calendar"},
     {"Files and environment", "input error append workdir env export-none"},

@@ -387,6 +387,8 @@ const std::vector<SubmitOption>& option_table() {
        "hosts that the job must use, such as n[1-3,7]", bit_of(JobChange::wanted_hosts)},
       {"--not-hosts", "LIST", kTasks, value(&JobOptions::refused_hosts, check_hosts),
        "hosts to exclude", bit_of(JobChange::refused_hosts)},
+      {"--wait-for-hosts,--no-wait-for-hosts", "", kFlag | kOwn, flag(&JobOptions::wait_for_hosts),
+       "accept the job even if the cluster's present hosts could never run it"},
       {"--spread,--no-spread", "", kFlag | kOwn, flag(&JobOptions::spread),
        "spread the tasks over as many hosts as possible"},
       {"--within", "rack", kOwn, value(&JobOptions::max_racks, parse_within),

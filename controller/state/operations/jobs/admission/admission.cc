@@ -7,6 +7,7 @@
 #include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/jobs/admission/fitting.h"
 #include "controller/state/operations/jobs/admission/holds.h"
+#include "controller/state/operations/jobs/admission/mistakes.h"
 #include "controller/state/operations/jobs/admission/part_queues.h"
 #include "controller/state/operations/jobs/admission/several_queues.h"
 #include "controller/state/operations/jobs/admission/whole_hosts.h"
@@ -40,6 +41,11 @@ Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
   if (const CodedText why = authz::refusal_if_blocked(tables.access, spec.user);
       !why.empty() && admission.route != Route::kModify)
     return refuse(why);
+  const bool is_new = admission.route == Route::kSubmit;
+  if (tables.follows(rule::kRefusedMistakes) && (is_new || admission.route == Route::kModify)) {
+    if (Result r = settle_paths(is_new ? nullptr : admission.before, spec); r.status) return r;
+    if (is_new) respell_names(tables, spec);
+  }
   drop_whole_hosts_of_queue(spec);
   const bool has_queues = !spec.options->queues.empty();
   Result result = has_queues                   ? admit_to_queues(tables, admission, spec)

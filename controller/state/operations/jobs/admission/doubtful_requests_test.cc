@@ -29,6 +29,7 @@ struct DoubtingCluster : AttemptCluster {
   std::string warning_of(JobSpec spec) {
     spec.options = options;
     const Result result = run(alice(), std::move(spec));
+    if (result.message.code() == "required_hosts_in_wrong_racks") return kBreaksRacks;  // from 0.8
     EXPECT_EQ(result.status, 0) << result.message;
     return std::string(result.message.code());
   }

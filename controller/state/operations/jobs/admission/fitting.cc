@@ -122,14 +122,6 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
   return refuse(code::kResourcesUnavailable());
 }
 
-// Adds a pool whose hosts could take a part of the job if its maximum were not 0.
-CodedText with_stopped_pool(const Tables& tables, const JobSpec& spec, const CodedText& refusal) {
-  for (const Pool* const pool : tables.policies.pools())
-    if (pool->max_hosts == 0 && JobNeed(tables, spec).room_for_tasks(shape_of(*pool, "")) != 0)
-      return extended(refusal, code::kPoolIsSwitchedOff(pool->name));
-  return refusal;
-}
-
 // The warning that says what the hosts lack for a job that does not fit.
 CodedText shortage_warning(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
   const JobOptions& options = spec.options;
@@ -266,6 +258,18 @@ bool may_run_on(const Tables& tables, const JobSpec& spec, const std::vector<All
   return missing.empty() && ways.any();
 }
 
+CodedText with_stopped_pool(const Tables& tables, const JobSpec& spec, const CodedText& refusal) {
+  for (const Pool* const pool : tables.policies.pools())
+    if (pool->max_hosts == 0 && JobNeed(tables, spec).room_for_tasks(shape_of(*pool, "")) != 0)
+      return extended(refusal, code::kPoolIsSwitchedOff(pool->name));
+  return refusal;
+}
+
+CodedText shortage_of_hosts(const Tables& tables, const JobSpec& spec) {
+  const absl::StatusOr<HostChoice> choice = choice_of(tables, spec);
+  return choice.ok() ? shortage_warning(tables, *choice, spec) : CodedText();
+}
+
 CodedText fit_warning(const Tables& tables, const JobSpec& spec) {
   if (spec.options->must_fit || !may_not_fit(spec)) return {};
   if (tables.hosts.all().empty() && !tables.policies.has(PolicyKind::kPool)) return {};
@@ -288,7 +292,7 @@ CodedText fit_warning(const Tables& tables, const JobSpec& spec) {
 }
 
 Result check_hosts(const Tables& tables, const JobSpec& spec, bool must_fit) {
-  if (spec.options.empty()) return {};
+  if (spec.options.empty() && !(must_fit && tables.follows(rule::kRefusedMistakes))) return {};
   const absl::StatusOr<HostChoice> choice = choice_of(tables, spec);
   if (!choice.ok()) {
     const bool features_ok = FeatureRule::parse(spec.options->features).ok() &&

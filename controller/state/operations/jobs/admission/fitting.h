@@ -30,6 +30,11 @@ Result check_hosts(const Tables& tables, const JobSpec& spec, bool must_fit);
 // The first half of that check, for only the texts that a modification has changed.
 Result check_changed_hosts(const Tables& tables, const JobSpec& before, const JobSpec& spec);
 
+// What the hosts lack for a job that does not fit, as one of the warnings of fit_warning().
+CodedText shortage_of_hosts(const Tables& tables, const JobSpec& spec);
+// Adds a pool whose hosts could take a part of the job if its maximum were not 0.
+CodedText with_stopped_pool(const Tables& tables, const JobSpec& spec, const CodedText& refusal);
+
 // A warning for an accepted job that the current hosts could never run; otherwise empty.
 CodedText fit_warning(const Tables& tables, const JobSpec& spec);
 

@@ -71,6 +71,7 @@ TEST(MustFit, RefusesWhatNoHostsOfTheClusterCouldEverRun) {
   EXPECT_EQ(c.refusal(c.with([](JobOptions& o) { o.tasks = 65; })), Why::kBadResources);
   job = a_job();
   job.nodes = 9;
+  job = c.with([](JobOptions& o) { o.wait_for_hosts = true; }, job);
   EXPECT_EQ(c.run(alice(), job).status, 0) << "hosts may come";
 }
 

@@ -9,6 +9,7 @@
 #include "controller/state/operations/jobs/admission/fitting.h"
 #include "controller/state/operations/jobs/admission/job_shape.h"
 #include "controller/state/operations/jobs/admission/memory_per_cpu.h"
+#include "controller/state/operations/jobs/admission/mistakes.h"
 #include "controller/state/operations/jobs/admission/shards.h"
 #include "controller/state/operations/jobs/attempts/recovery.h"
 #include "controller/state/operations/site/account_rules.h"
@@ -223,9 +224,14 @@ Result admit_sized(const Tables& tables, const Admission& admission, const Queue
   if (is_new ||
       (route == Route::kModify && shards_on_one_gpu(spec) > shards_on_one_gpu(*admission.before)))
     if (Result r = check_shards(tables, spec); r.status) return r;
-  if (is_new) return check_hosts(tables, spec, spec.options->must_fit);
   // The other routes may take many jobs at once, and searching the hosts for each is too slow.
-  return route == Route::kModify ? check_changed_hosts(tables, *admission.before, spec) : Result();
+  if (!is_new && route != Route::kModify) return {};
+  const bool refuses_mistakes = tables.follows(rule::kRefusedMistakes);
+  const Result valid = is_new
+                           ? check_hosts(tables, spec, spec.options->must_fit && !refuses_mistakes)
+                           : check_changed_hosts(tables, *admission.before, spec);
+  if (valid.status != 0 || !refuses_mistakes) return valid;
+  return check_against_hosts(tables, is_new ? nullptr : admission.before, spec);
 }
 
 Result admit_to(const Tables& tables, const Admission& admission, const Queue& queue,
