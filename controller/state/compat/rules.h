@@ -258,6 +258,18 @@ inline constexpr Rule kGrantedQos{kVersion08};
 inline constexpr Rule kQosWithdrawnBelow{kVersion08};
 // A change of a reservation can set its time zone and user_and_account.
 inline constexpr Rule kReservationChangesOf08{kVersion08};
+// Signals stay on record until the worker has confirmed them, and never end a waiting job.
+inline constexpr Rule kPendingSignals{kVersion08};
+// The default grace period is that of model/types/grace.h, and steps get it as they get a job's own.
+inline constexpr Rule kOneGracePeriod{kVersion08};
+// A script that ends in a notice of preemption keeps its result, unless a step was signalled.
+inline constexpr Rule kUndisturbedNotice{kVersion08};
+// late_results.h.
+inline constexpr Rule kLateResults{kVersion08};
+// A restore leaves attempt numbers as they are, and the next placement skips (Job::restores).
+inline constexpr Rule kSkipAtPlacement{kVersion08};
+// The request limits never refuse to cancel tasks of an array.
+inline constexpr Rule kCancelAtLimit{kVersion08};
 
 }  // namespace rule
 
