@@ -34,7 +34,7 @@ absl::StatusOr<SiteRole> parse_admin_level(const std::string& text);
 // A partition.
 struct QueueSettings {
   Queue queue;
-  uint32_t mask = 0;                 // of QueueChange: what is set
+  uint64_t mask = 0;                 // of QueueChange: what is set
   std::vector<QueueAction> actions;  // that its state asks for
 };
 

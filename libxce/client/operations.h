@@ -22,6 +22,8 @@ struct JobPage {
   JobId next_after_id = 0;  // after_id of the next page; 0: this was the last
   uint64_t total = 0;       // jobs that match, on all pages
   std::vector<Job> jobs;
+  // The history has deleted jobs that may match. The last of them ended then; 0: it has not.
+  int64_t deleted_until_ms = 0;
 };
 
 // Why this thread's last call failed, given the `status` (< 0) that it returned. It always has a

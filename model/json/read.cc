@@ -31,9 +31,9 @@ constexpr int kMostDepth = 8;            // of lists and objects in each other
 // Reads those of the members that are given; a bit for each, by its place among the names. Null is
 // given, too, where it means none.
 template <typename T>
-uint32_t read_changes(const std::vector<std::string>& names, const JsonRequest& from,
+uint64_t read_changes(const std::vector<std::string>& names, const JsonRequest& from,
                       JsonReader* in, T* to) {
-  uint32_t mask = 0;
+  uint64_t mask = 0;
   each_json_field(*to, [&](const JsonField& field, auto& member) {
     if constexpr (std::is_same_v<std::decay_t<decltype(member)>, Rare<JobOptions>>) {
       JobOptions options = member;
@@ -44,7 +44,7 @@ uint32_t read_changes(const std::vector<std::string>& names, const JsonRequest& 
     const auto at = std::find(names.begin(), names.end(), field.name);
     if (at == names.end()) return;
     if (in->read_member(field, &member) || (field.is(kNone) && from.contains(field.name)))
-      mask |= 1u << (at - names.begin());
+      mask |= uint64_t{1} << (at - names.begin());
   });
   return mask;
 }
@@ -228,7 +228,7 @@ QueueControl read_queue_control(const JsonRequest& from) {
   in.read_member({"name"}, &control.queue.name);
   const bool settings =
       control.action == QueueAction::kCreate || control.action == QueueAction::kUpdate;
-  const uint32_t mask = settings ? read_changes(kQueueChanges, from, &in, &control.queue) : 0;
+  const uint64_t mask = settings ? read_changes(kQueueChanges, from, &in, &control.queue) : 0;
   in.finish();
   if (control.queue.name.empty()) throw BadRequest(code::kQueueNameMissing());
   check_names("allowed_users", control.queue.allowed_users);
@@ -237,7 +237,7 @@ QueueControl read_queue_control(const JsonRequest& from) {
   if (mask == 0) refuse_no_change(kQueueChanges);
   if ((mask & 1 << 5) != 0 && !control.queue.is_default)
     throw BadRequest(code::kDefaultQueueUnset());
-  control.mask = mask;
+  set_changes(mask, &control);
   return control;
 }
 

@@ -268,6 +268,8 @@ struct HostAttrs $model $outOfLine {
       $description("the worker cannot find Apptainer, so the host gets no jobs with a container");
   ipAddress @22 :Text $since("0.6")
       $description("numeric address at which other hosts reach this one; empty if its worker does not report one");
+  memoryPerCpuMb @23 :UInt32 $since("0.8") $json("none")
+      $description("memory per CPU in MiB that a job gets here if neither it nor its queue names any");
 }
 
 struct GpuDevice $model {  # a card, or a MIG instance or partition of one
@@ -719,6 +721,9 @@ struct JobOptions $model $hasEmpty $outOfLine {
   # an operator has admitted it although its owner has no access
   accessByOperator @76 :Bool $since("0.8") $public $anyDaemon $json("hidden");
   admittedGroups @77 :List(Text) $since("0.8") $anyDaemon $json("hidden");  # the owner's groups that its queues listed
+  # The controllers set these two from the job's queue: its memory is not limited, and is not reserved
+  softMemory @78 :Bool $since("0.8") $public $worker("queues that do not limit memory") $json("hidden");
+  ignoreMemory @79 :Bool $since("0.8") $public $scheduler("queues that ignore memory") $json("hidden");
 }
 
 struct JobPart $model {
@@ -851,6 +856,11 @@ struct Usage $model $hasEmpty {
       $description("peak memory of the largest task, if a step has several on its host; otherwise 0");
 }
 
+enum DeletedPart $model {
+  nothing @0;
+  environment @1;
+  body @2;
+}
 struct Job $model $outOfLine {
   id @0 :UInt64 $public;
   arrayId @1 :UInt64 $public $json("none")
@@ -927,6 +937,9 @@ struct Job $model $outOfLine {
   restores @44 :UInt32 $since("0.8") $public $anyDaemon $cxxType("uint8_t") $json("hidden");
   # its tasks' IDs begin after arrayId. Otherwise the first task has that ID, as before 0.8
   ownArrayId @45 :Bool $since("0.8") $public $json("hidden");
+  deleted @46 :DeletedPart $since("0.8") $public
+      $description("what the history has deleted of an archived job: nothing, its environment, or its whole body "
+                   "(script, arguments and environment)");
 }
 
 # In data from before 0.8: the release whose meanings a cluster had.
@@ -1269,6 +1282,10 @@ struct Queue $model $outOfLine {
   # It is one setting with requeue, and shares its bit in QueueCtrl.mask.
   noRequeue @39 :Bool $since("0.8") $anyDaemon
       $description("whether jobs of sbatch get --no-requeue by default; set together with requeue");
+  softMemory @40 :Bool $since("0.8") $anyDaemon
+      $description("whether jobs may use more memory than is reserved for them");
+  ignoreMemory @41 :Bool $since("0.8") $anyDaemon
+      $description("whether the memory of jobs is neither reserved nor limited");
 }
 
 struct User $model {
@@ -1313,6 +1330,7 @@ struct QueueCtrl $model $cxxName("QueueControl") {
   # 64 allowedUsers, 128 allowedGroups, 256 maxPendingPerUser, 512 maxCpusPerUser, 1024 preemptible, and so on by
   # XCE_QUEUE_CHANGES in model/types/command.h; 0: the first six
   mask @2 :UInt32;
+  highMask @3 :UInt32 $since("0.8");  # bits 32 and up of the mask; see changes_of() in model/types/command.h
 }
 
 enum HostAction $model {
@@ -1943,7 +1961,13 @@ struct BackupPart $model {  # of the bytes of a backup; the answer to `backup` h
   data @4 :Data;
   crc @5 :UInt32;  # CRC32C of all bytes up to the end of data
 }
-struct JobPage { jobs @0 :List(Job); nextAfterId @1 :UInt64; total @2 :UInt64; }   # nextAfterId 0: last page
+struct JobPage {
+  jobs @0 :List(Job);
+  nextAfterId @1 :UInt64;  # 0: this is the last page
+  total @2 :UInt64;
+  # the history has deleted jobs that may match, the last of which ended at this time; 0: it has not
+  deletedUntilMs @3 :Int64 $since("0.8");
+}
 # active: a scheduler may dispatch; for a worker, the controllers act on Report.siteEvent.
 # epoch: for a worker, the HostReboot.order that it must carry out now, or 0.
 struct Joined $model {

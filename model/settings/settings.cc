@@ -130,6 +130,8 @@ RecordSettings settings_of(Queue* record) {
       XCE_QUEUE("max_cpus_per_user", max_cpus_per_user, kLimit).saved("MaxCPUsPerUser"),
       XCE_QUEUE("memory_per_cpu", default_memory_per_cpu_mb, kMemory).slurm("DefMemPerCPU"),
       XCE_QUEUE("max_memory_per_cpu", max_memory_per_cpu_mb, kMemoryLimit).slurm("MaxMemPerCPU"),
+      XCE_QUEUE("soft_memory", soft_memory, kYesNo).saved("SoftMemory"),
+      XCE_QUEUE("ignore_memory", ignore_memory, kYesNo).saved("IgnoreMemory"),
       XCE_QUEUE("allow_users", allowed_users, kAllowedNames).slurm("RootOnly"),
       XCE_QUEUE("allow_groups", allowed_groups, kAllowedNames).slurm("AllowGroups"),
       XCE_QUEUE("allow_accounts", allowed_accounts, kAllowedNames).slurm("AllowAccounts"),

@@ -73,7 +73,7 @@ struct RecordSetting {
   Field field;
   const char* member;       // such as "Queue.max_time_s"
   const char* description;  // from the schema
-  uint32_t change = 0;      // its bit in the mask of an update, if the record has such a mask
+  uint64_t change = 0;      // its bit in the mask of an update, if the record has such a mask
 
   const char* option_names = "";      // "": the key, with dashes
   const char* own_command = nullptr;  // what sets it instead of such an option; "": nothing

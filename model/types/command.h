@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <variant>
 #include <vector>
 
@@ -98,7 +99,9 @@ struct Join {
   F(wait_time_s)               \
   F(preempt_notice_s)          \
   F(max_memory_per_cpu_mb)     \
-  F(exclusive)
+  F(exclusive)                 \
+  F(soft_memory)               \
+  F(ignore_memory)
 #define XCE_RESERVATION_CHANGES(F) \
   F(hosts)                         \
   F(cpus)                          \
@@ -126,11 +129,13 @@ enum class QueueChange { XCE_QUEUE_CHANGES(XCE_NAME_CHANGE) kEnd };
 enum class ReservationChange { XCE_RESERVATION_CHANGES(XCE_NAME_CHANGE) kEnd };
 #undef XCE_NAME_CHANGE
 template <typename Change>
-constexpr uint32_t bit_of(Change change) {
-  return 1u << static_cast<unsigned>(change);
+using MaskOf = std::conditional_t<std::is_same_v<Change, QueueChange>, uint64_t, uint32_t>;
+template <typename Change>
+constexpr MaskOf<Change> bit_of(Change change) {
+  return MaskOf<Change>{1} << static_cast<unsigned>(change);
 }
 template <typename Change>
-inline constexpr uint32_t kAllChanges = UINT32_MAX >> (32 - static_cast<unsigned>(Change::kEnd));
+inline constexpr MaskOf<Change> kAllChanges = bit_of(Change::kEnd) - 1;
 
 struct JobControl {
   XCE_MEMBERS(JobControl);
@@ -139,6 +144,14 @@ struct JobControl {
 struct QueueControl {
   XCE_MEMBERS(QueueControl);
 };
+// The whole mask of QueueChange, which the schema stores in two halves.
+inline uint64_t changes_of(const QueueControl& control) {
+  return uint64_t{control.high_mask} << 32 | control.mask;
+}
+inline void set_changes(uint64_t mask, QueueControl* control) {
+  control->mask = static_cast<uint32_t>(mask);
+  control->high_mask = static_cast<uint32_t>(mask >> 32);
+}
 
 struct HostControl {
   XCE_MEMBERS(HostControl);

@@ -87,6 +87,13 @@ bool is_about_restore([[maybe_unused]] const T& value, [[maybe_unused]] const vo
   return false;
 }
 
+// Only the history sets this field, so it is no part of a job's size.
+template <typename T>
+bool is_about_history([[maybe_unused]] const T& value, [[maybe_unused]] const void* field) {
+  if constexpr (std::is_same_v<T, Job>) return field == &value.deleted;
+  return false;
+}
+
 template <typename T>
 bool has_value(const T& value) {
   if constexpr (is_listed<T>::value) {
@@ -210,6 +217,7 @@ class Size {
     bool uses_newer = false, uses_newest = false;
     each_field(value, [&](const char*, const auto& field) {
       if (is_about_rules(value, &field)) return;
+      if (is_about_history(value, &field)) return;
       if (place++ < kFields03<T>) return size.add(field);
       if ((place > kFields05<T> || is_about_restore(value, &field)) && !has_value(field)) return;
       if (place > kFields04<T>) {

@@ -572,8 +572,9 @@ int put_queue(QueueAction action, const std::string& name, Settings settings) {
     const cli::SettingsReview review(session, /*quiet=*/false);
     int code = take_settings();
     const bool first = action == QueueAction::kCreate || queue.mask != 0;
-    if (code == 0 && first)
-      code = change(session, call, QueueControl{action, queue.queue, queue.mask});
+    QueueControl control{action, queue.queue};
+    set_changes(queue.mask, &control);
+    if (code == 0 && first) code = change(session, call, control);
     for (const QueueAction next : queue.actions)
       if (code == 0) code = change(session, call, QueueControl{next, queue.queue, 0});
     if (code != 0) return code;

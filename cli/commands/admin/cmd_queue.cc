@@ -60,8 +60,9 @@ absl::StatusOr<int> run_add(const Context& context, const QueueOptions& options)
 
 absl::StatusOr<int> run_modify(const Context& context, const QueueOptions& options) {
   QueueControl control{QueueAction::kUpdate, {}, 0};
-  ASSIGN_OR_RETURN(control.mask, apply_options(options.given, settings_of(&control.queue)));
-  if (control.mask == 0)
+  ASSIGN_OR_RETURN(const uint64_t mask, apply_options(options.given, settings_of(&control.queue)));
+  set_changes(mask, &control);
+  if (mask == 0)
     return absl::InvalidArgumentError("nothing to change; see 'xce queue modify --help'");
   return change_queues(context, options, kModify, control);
 }

@@ -24,7 +24,7 @@ Queue imported_over(Queue queue, const std::string& text) {
     if (action == QueueAction::kStart || action == QueueAction::kStop)
       queue.active = action == QueueAction::kStart;
 #define XCE_TAKE(member) \
-  if (control.mask & bit_of(QueueChange::member)) queue.member = control.queue.member;
+  if (changes_of(control) & bit_of(QueueChange::member)) queue.member = control.queue.member;
     XCE_QUEUE_CHANGES(XCE_TAKE)
 #undef XCE_TAKE
   }

@@ -543,8 +543,8 @@ std::vector<SlurmImport::Change> SlurmImport::changes(const std::set<std::string
     if (!policy.qos.preempts.empty()) put(policy);
   for (const auto& [name, settings] : queues_) {
     const bool there = queues.count(name) != 0;
-    QueueControl control{there ? QueueAction::kUpdate : QueueAction::kCreate, settings.queue,
-                         there ? settings.mask : 0};
+    QueueControl control{there ? QueueAction::kUpdate : QueueAction::kCreate, settings.queue};
+    if (there) set_changes(settings.mask, &control);
     if (!there || settings.mask != 0) out.push_back({"queue " + name, control});
     for (const QueueAction action : settings.actions)
       out.push_back({"queue " + name, QueueControl{action, settings.queue, 0}});

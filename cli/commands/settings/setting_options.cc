@@ -257,8 +257,8 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
   return absl::InternalError("the command must read this setting itself");
 }
 
-absl::StatusOr<uint32_t> apply_options(const GivenOptions& given, const RecordSettings& settings) {
-  uint32_t mask = 0;
+absl::StatusOr<uint64_t> apply_options(const GivenOptions& given, const RecordSettings& settings) {
+  uint64_t mask = 0;
   for (const GivenOption& option : given) {
     const RecordSetting* const setting = setting_of_option(settings, option.name);
     if (setting == nullptr) return absl::InvalidArgumentError("no option " + option.name);

@@ -31,7 +31,7 @@ bool has_option(const GivenOptions& given, const std::string& name);
 absl::Status read_option(const RecordSetting& setting, const std::string& text);
 // Changes the record that `settings` describe, and returns the mask of what was given. An error
 // names its option.
-absl::StatusOr<uint32_t> apply_options(const GivenOptions& given, const RecordSettings& settings);
+absl::StatusOr<uint64_t> apply_options(const GivenOptions& given, const RecordSettings& settings);
 
 // A warning for each value that silently means its opposite: a limit of 0, or an empty list.
 std::vector<std::string> doubtful_options(const GivenOptions& given,

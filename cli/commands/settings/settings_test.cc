@@ -149,7 +149,7 @@ TYPED_TEST(SettingsTest, UnlimitedRemovesEveryLimit) {
 
 TEST(Settings, EveryLimitOfAQuotaAndEveryBitOfAMaskHasARow) {
   const auto mask_of = [](auto record) {
-    uint32_t mask = 0;
+    uint64_t mask = 0;
     for (const RecordSetting& setting : settings_of(&record)) {
       const QuotaLimit* const limit = std::get_if<QuotaLimit>(&setting.field);
       mask |= limit != nullptr ? zero_bit(limit->field) : setting.change;

@@ -10,7 +10,7 @@ namespace xce::service {
 namespace {
 
 // Only the settings that `mask` names count.
-DaemonRelease release_for_changes(const Queue& given, uint32_t mask) {
+DaemonRelease release_for_changes(const Queue& given, uint64_t mask) {
   Queue changed;
 #define XCE_TAKE(member) \
   if (mask & bit_of(QueueChange::member)) changed.member = given.member;
@@ -39,7 +39,7 @@ struct ReleaseForOp {
   }
   DaemonRelease operator()(const QueueControl& control) const {
     if (control.action == QueueAction::kUpdate)
-      return release_for_changes(control.queue, control.mask);
+      return release_for_changes(control.queue, changes_of(control));
     if (control.action != QueueAction::kCreate) return {};
     return scheduler_release_for(control.queue);
   }

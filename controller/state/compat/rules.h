@@ -270,6 +270,8 @@ inline constexpr Rule kLateResults{kVersion08};
 inline constexpr Rule kSkipAtPlacement{kVersion08};
 // The request limits never refuse to cancel tasks of an array.
 inline constexpr Rule kCancelAtLimit{kVersion08};
+// Against the limit on bytes, a dependency counts as the memory that it takes (limit_table.h).
+inline constexpr Rule kDependencyMemory{kVersion08};
 
 }  // namespace rule
 

@@ -53,7 +53,7 @@ class GraceTimeOf06 : public testing::Test {
 TEST_F(GraceTimeOf06, IsStillShownAfterOtherChanges) {
   Queue given = queue();
   given.priority = 3;
-  update(given, kAllChanges<QueueChange>);
+  update(given, UINT32_MAX);  // every field of 0.7
   replace(given);
   EXPECT_EQ(grace_time_s(queue()), 60U);
   EXPECT_EQ(queue().preempt_notice_s, 0U);

@@ -71,7 +71,7 @@ Result check_limits_qos(const Tables& tables, const Queue& queue) {
 }
 
 // The queue with what the mask names of `given`; is_default is settled by make_default.
-Queue merged(const Queue& queue, const Queue& given, uint32_t mask) {
+Queue merged(const Queue& queue, const Queue& given, uint64_t mask) {
   Queue to = queue;
 #define XCE_TAKE(member) \
   if (mask & bit_of(QueueChange::member)) to.member = given.member;
@@ -91,7 +91,7 @@ void make_default(ApplyContext& context, Queue& queue) {
   queue.is_default = true;
 }
 
-Result update(ApplyContext& context, Queue& queue, const Queue& given, uint32_t mask) {
+Result update(ApplyContext& context, Queue& queue, const Queue& given, uint64_t mask) {
   if (mask & ~queue_changes_at(context.tables.version)) return refuse(code::kQueueSettingUnsupported());
   if (mask == 0) mask = kFirstFields;
   Queue to = merged(queue, given, mask);
@@ -187,7 +187,7 @@ Result control_queue(ApplyContext& context, const Command& command, const QueueC
   if (it == context.tables.queues.end()) return refuse(code::kQueueNotFound(control.queue.name));
   Queue& queue = it->second;
   switch (control.action) {
-    case QueueAction::kUpdate: return update(context, queue, control.queue, control.mask);
+    case QueueAction::kUpdate: return update(context, queue, control.queue, changes_of(control));
     case QueueAction::kRemove: return remove(context, queue);
     case QueueAction::kOpen:
     case QueueAction::kClose: queue.open = control.action == QueueAction::kOpen; break;
