@@ -19,6 +19,13 @@ constexpr size_t kSurePart =
     4096;  // that a pipe takes at once when poll(2) says that it takes some
 constexpr size_t kMaxDigits = 10;
 
+// The size of the next write to a pipe. It ends with a line, because the pipe may have other writers.
+size_t pipe_part(std::string_view text) {
+  if (text.size() <= kSurePart) return text.size();
+  const size_t end = text.rfind('\n', kSurePart - 1);
+  return end == std::string_view::npos ? kSurePart : end + 1;
+}
+
 }  // namespace
 
 std::string file_name(std::string_view pattern, const NameParts& parts) {
@@ -46,10 +53,8 @@ std::string file_name(std::string_view pattern, const NameParts& parts) {
   return out;
 }
 
-TaskOutput::TaskOutput(uint32_t tasks, bool label, bool append, PathOf path_of)
-    : append_(append),
-      path_of_(std::move(path_of)),
-      labels_(label ? std::make_unique<stream::Labels>(tasks) : nullptr) {}
+TaskOutput::TaskOutput(uint32_t tasks, stream::LineMode mode, bool append, PathOf path_of)
+    : append_(append), path_of_(std::move(path_of)), lines_(tasks, mode) {}
 
 TaskOutput::~TaskOutput() {
   for (auto& [path, sink] : sinks_)
@@ -81,12 +86,12 @@ void TaskOutput::open(uint32_t rank) {
 }
 
 void TaskOutput::take(uint32_t rank, uint32_t stream, std::string_view bytes) {
-  put(sink_of(rank, stream), labels_ ? labels_->add(rank, stream, bytes) : std::string(bytes));
+  put(sink_of(rank, stream), lines_.add(rank, stream, bytes));
 }
 
 void TaskOutput::ended(uint32_t rank) {
   for (const uint32_t stream : {1u, 2u})
-    if (labels_) put(sink_of(rank, stream), labels_->rest(rank, stream));
+    if (!lines_.passes_all()) put(sink_of(rank, stream), lines_.rest(rank, stream));
 }
 
 void TaskOutput::put(Sink* sink, std::string_view text) {
@@ -102,9 +107,8 @@ void TaskOutput::write_some(Sink* sink) {
   int error = 0;
   while (done < sink->waiting.size() && error == 0) {
     if (!sink->is_file && poll(&ready, 1, 0) <= 0) break;
-    const size_t part = sink->is_file ? sink->waiting.size() - done
-                                      : std::min(kSurePart, sink->waiting.size() - done);
-    const ssize_t n = write(sink->fd, sink->waiting.data() + done, part);
+    const std::string_view left = std::string_view(sink->waiting).substr(done);
+    const ssize_t n = write(sink->fd, left.data(), sink->is_file ? left.size() : pipe_part(left));
     if (n >= 0)
       done += static_cast<size_t>(n);
     else if (errno == EAGAIN)

@@ -6,12 +6,11 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "model/stream/labels.h"
+#include "model/stream/lines.h"
 #include "model/stream/turn.h"
 
 namespace xce::cli {
@@ -25,7 +24,7 @@ class TaskOutput {
  public:
   // Where a task's output (1) or errors (2) go; "": to this process's own.
   using PathOf = std::function<std::string(uint32_t rank, uint32_t stream)>;
-  TaskOutput(uint32_t tasks, bool label, bool append, PathOf path_of);
+  TaskOutput(uint32_t tasks, stream::LineMode mode, bool append, PathOf path_of);
   ~TaskOutput();
   TaskOutput(const TaskOutput&) = delete;
   TaskOutput& operator=(const TaskOutput&) = delete;
@@ -55,7 +54,7 @@ class TaskOutput {
 
   const bool append_;
   const PathOf path_of_;
-  std::unique_ptr<stream::Labels> labels_;
+  stream::Lines lines_;
   std::map<std::string, Sink> sinks_;  // by path, or by stream
   size_t waiting_ = 0;                 // bytes
   absl::Status status_;

@@ -31,7 +31,7 @@ TEST(TaskOutput, EachTaskHasItsFileAndOldOnesAreEmptied) {
     return dir + (stream == 2 ? "both" : "t" + std::to_string(rank));
   };
   {
-    TaskOutput output(2, false, false, path_of);
+    TaskOutput output(2, stream::LineMode::kUnbuffered, false, path_of);
     output.open(0);
     output.take(1, 1, "one");
     output.take(0, 2, "a");
@@ -41,13 +41,13 @@ TEST(TaskOutput, EachTaskHasItsFileAndOldOnesAreEmptied) {
   EXPECT_EQ(content(dir + "t0"), "");
   EXPECT_EQ(content(dir + "t1"), "one");
   EXPECT_EQ(content(dir + "both"), "ab");
-  TaskOutput(2, false, true, path_of).take(0, 2, "c");
+  TaskOutput(2, stream::LineMode::kUnbuffered, true, path_of).take(0, 2, "c");
   EXPECT_EQ(content(dir + "both"), "abc");
 }
 
 TEST(TaskOutput, ALabelledLineIsWholeAtTheEndOfItsTask) {
   const std::string path = testing::TempDir() + "/labelled";
-  TaskOutput output(11, true, false, [&](uint32_t, uint32_t) { return path; });
+  TaskOutput output(11, stream::LineMode::kLabeled, false, [&](uint32_t, uint32_t) { return path; });
   output.take(3, 1, "no ");
   output.take(10, 1, "line\n");
   output.take(3, 1, "end");
@@ -55,8 +55,35 @@ TEST(TaskOutput, ALabelledLineIsWholeAtTheEndOfItsTask) {
   EXPECT_EQ(content(path), "10: line\n03: no end\n");
 }
 
+TEST(TaskOutput, TwoStreamsInOnePipeKeepTheirLinesWhole) {
+  int ends[2];
+  ASSERT_EQ(pipe(ends), 0);
+  TaskOutput output(2, stream::LineMode::kWhole, false, [&](uint32_t, uint32_t stream) {
+    return (stream == 1 ? "/proc/self/fd/" : "/proc/self/./fd/") + std::to_string(ends[1]);
+  });
+  for (const uint32_t stream : {1U, 2U}) {
+    std::string text;
+    for (int i = 0; i < 2000; ++i) text += std::string(99, stream == 1 ? 'o' : 'e') + "\n";
+    output.take(0, stream, text);
+  }
+  std::string all, piece(4096, '\0');
+  while (all.size() < 400'000) {
+    const ssize_t n = read(ends[0], piece.data(), piece.size());
+    ASSERT_GT(n, 0);
+    all.append(piece, 0, n);
+    stream::Turn turn;
+    output.join(&turn);
+    turn.until(0);
+    turn.run();
+  }
+  for (size_t at = 0; at < all.size(); at += 100)
+    ASSERT_EQ(all.substr(at, 100), std::string(99, all[at]) + "\n");
+  close(ends[0]);
+  close(ends[1]);
+}
+
 TEST(TaskOutput, AFileThatCannotBeMadeIsTold) {
-  TaskOutput output(1, false, false, [](uint32_t, uint32_t) { return "/nowhere/out"; });
+  TaskOutput output(1, stream::LineMode::kWhole, false, [](uint32_t, uint32_t) { return "/nowhere/out"; });
   output.take(0, 1, "x");
   EXPECT_EQ(output.status().message(), "cannot write /nowhere/out: No such file or directory");
 }
@@ -65,7 +92,7 @@ TEST(TaskOutput, ASlowReaderIsNotWaitedFor) {
   int ends[2];
   ASSERT_EQ(pipe(ends), 0);
   const std::string path = "/proc/self/fd/" + std::to_string(ends[1]);
-  TaskOutput output(1, false, false, [&](uint32_t, uint32_t) { return path; });
+  TaskOutput output(1, stream::LineMode::kWhole, false, [&](uint32_t, uint32_t) { return path; });
   while (!output.full()) output.take(0, 1, std::string(64 * 1024, 'x'));
   close(ends[1]);
   std::string read_back(64 * 1024, '\0');

@@ -34,6 +34,8 @@
 #include "model/codes/steps.h"
 #include "model/stream/groups.h"
 #include "model/stream/layout.h"
+#include "model/stream/lines.h"
+#include "model/stream/mpi_watch.h"
 
 namespace xce::cli {
 namespace {
@@ -70,6 +72,11 @@ const PartFiles& files_of_rank(const std::vector<PartFiles>& parts, uint32_t ran
   size_t part = parts.size() - 1;
   while (part != 0 && parts[part].first_rank > rank) --part;
   return parts[part];
+}
+
+stream::LineMode line_mode_of(const TaskRun& run) {
+  if (run.label) return stream::LineMode::kLabeled;
+  return run.unbuffered || run.pty ? stream::LineMode::kUnbuffered : stream::LineMode::kWhole;
 }
 
 // "3", or "[0-2,5]".
@@ -133,6 +140,8 @@ class TaskRunner {
 
   void hear(uint32_t host, const stream::Message& message);
   void take_mark(uint32_t place, const std::string& bytes);
+  void take_end(const stream::Message& message);
+  void look_at_mpi();
   void gather(uint32_t host, const stream::Message& message);
   void gather_group(uint32_t host, const stream::Message& message);
   bool end_if_too_much_gathered();
@@ -171,12 +180,15 @@ class TaskRunner {
   bool awaits_others_ = false;           // kill_at_ms_ comes from TaskRun::wait_s
   int code_ = 0, interrupts_ = 0;
   int abort_code_ = 0;  // of the first MPI_Abort; it overrides the codes of the tasks that it kills
+  int lost_code_ = 0;   // likewise of the first MPI task that has died, if none has aborted
   bool ending_ = false, output_failed_ = false, failure_noted_ = false;
   uint32_t attempt_ = 0;  // of the job
   absl::Status status_;
   std::vector<std::string> parts_;  // for the next meeting of all tasks, by host
   size_t gathered_ = 0, whole_parts_ = 0;
   stream::GroupCollector groups_;
+  stream::MpiWatch mpi_;
+  bool stopping_ = false;  // stop_all() was called
 };
 
 absl::StatusOr<Job> TaskRunner::find_job() {
@@ -330,7 +342,7 @@ absl::Status TaskRunner::open_files(const Job& job) {
     all['N'] = hosts_[host].name;
     return file_name(pattern, all);
   };
-  output_ = std::make_unique<TaskOutput>(layout_->tasks(), run_.label, run_.append, path_of);
+  output_ = std::make_unique<TaskOutput>(layout_->tasks(), line_mode_of(run_), run_.append, path_of);
   for (uint32_t rank = 0; has_files && rank < layout_->tasks(); ++rank) {
     for (const uint32_t stream : {1u, 2u}) {
       const auto dir = std::filesystem::path(path_of(rank, stream)).parent_path();
@@ -405,19 +417,41 @@ void TaskRunner::hear(uint32_t host, const Message& message) {
   switch (message.kind) {
     case Message::kOutput:
       return output_->take(message.rank, message.value == 2 ? 2 : 1, message.bytes);
-    case Message::kEnded:
-      take_mark(layout_->host_of(message.rank), message.bytes);
-      if (WIFSIGNALED(status))
-        return ended(message.rank, 128 + WTERMSIG(status), WTERMSIG(status), "");
-      return ended(message.rank, WEXITSTATUS(status), 0, "");
+    case Message::kEnded: return take_end(message);
     case Message::kAbort:
       note_failure(message.rank, status & 0xff, 0);
       if (abort_code_ == 0) abort_code_ = status & 0xff;
       return end_all();
     case Message::kGather: return gather(host, message);
     case Message::kGroupPart: return gather_group(host, message);
+    case Message::kMpiBegan: return mpi_.began();
+    case Message::kRelay:
+      if (message.rank >= hosts_.size()) return;
+      return hub_->send(message.rank,
+                        stream::encode({Message::kRelay, host, message.value, message.bytes}));
     default: return;  // of a newer version
   }
+}
+
+void TaskRunner::take_end(const Message& message) {
+  const int status = static_cast<int>(message.value);
+  const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+  const int code = signal != 0 ? 128 + signal : WEXITSTATUS(status);
+  const std::string& mark = message.bytes;
+  take_mark(layout_->host_of(message.rank), mark);
+  // Tasks that are being stopped keep their grace period.
+  if (mark.size() > 2 && mark[0] == 0 && !stopping_)
+    mpi_.ended(message.rank, code, static_cast<stream::MpiPhase>(mark[2]), stream::steady_ms());
+  ended(message.rank, code, static_cast<uint32_t>(signal), "");
+}
+
+void TaskRunner::look_at_mpi() {
+  const auto loss = mpi_.take_loss(stream::steady_ms());
+  if (!loss || ending_ || stopping_ || interrupts_ != 0 || run_.keep_on_host_loss) return;
+  run_.notice(StrCat("task ", loss->rank, " ended without MPI_Finalize; stopping the other tasks"));
+  note_failure(loss->rank, loss->code, 0);
+  lost_code_ = loss->code;
+  end_all();
 }
 
 // A shutdown that signals all processes at once can end a task before its shepherd has marked it.
@@ -558,6 +592,7 @@ void TaskRunner::signal_all(int number) {
 }
 
 void TaskRunner::stop_all() {
+  stopping_ = true;
   hub_->send_all(stream::encode({Message::kSignal, stream::kStopRank, SIGTERM, ""}));
 }
 
@@ -675,7 +710,7 @@ absl::StatusOr<int> TaskRunner::run() {
     turn.add(signals.fd(), POLLIN, [&] {
       for (const int number : signals.take()) take_signal(number);
     });
-    turn.until(std::min(kill_at_ms_, give_up_ms_));
+    turn.until(std::min({kill_at_ms_, give_up_ms_, mpi_.due_ms()}));
     if (const int64_t now_ms = stream::steady_ms(); left_ == 0 && output_->empty())
       turn.until(now_ms < ended_ms_ + kGoodbyeMs ? ended_ms_ + kGoodbyeMs : now_ms + kLookMs);
     turn.run();
@@ -684,9 +719,11 @@ absl::StatusOr<int> TaskRunner::run() {
     look_at_clock();
     if (!run_.pty)
       for (const TaskEnd& end : std::exchange(untold_, {})) tell_(end);
+    look_at_mpi();
   }
   terminal.reset();
   for (const TaskEnd& end : untold_) tell_(end);
+  if (lost_code_ != 0) code_ = lost_code_;
   const int code = stops_->finish(session_, &signals, abort_code_ != 0 ? abort_code_ : code_);
   if (!status_.ok()) return status_;
   return code;

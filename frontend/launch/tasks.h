@@ -51,11 +51,12 @@ struct TaskRun {
   std::string in, out, err;
   bool append = false;  // to these files
   bool label = false;   // the rank before each line
+  bool unbuffered = false;  // do not wait for whole lines, except to label them
   bool pty = false;     // a terminal for rank 0
 
   bool end_all_on_failure = false;   // of one task
   uint32_t wait_s = 0;               // for the others after the first task has ended; 0: for ever
-  bool keep_on_host_loss = false;    // else the other tasks end, too
+  bool keep_on_host_loss = false;    // or that of an MPI task; else the other tasks end, too
   std::string mpi;                   // none, pmi or pmix; "": as xce.toml says, else pmi
   bool bind = true;                  // tasks to processors
   uint32_t gpus_per_task = 0;        // 0: each has all of the step's

@@ -36,11 +36,11 @@ std::optional<Message> decode(std::string_view bytes) {
 }
 
 void send_pieces(Message::Kind kind, std::string_view bytes,
-                 const std::function<void(Link::Message)>& send) {
+                 const std::function<void(Link::Message)>& send, uint32_t rank) {
   do {
     const std::string_view piece = bytes.substr(0, kPiece);
     bytes.remove_prefix(piece.size());
-    send(encode({kind, 0, bytes.empty() ? 1u : 0u, std::string(piece)}));
+    send(encode({kind, rank, bytes.empty() ? 1u : 0u, std::string(piece)}));
   } while (!bytes.empty());
 }
 

@@ -10,10 +10,12 @@
 //   kOutput     of the task    1 output, 2 errors      what it wrote
 //   kEnded      of the task    as waitpid(2) gives it  since 0.7: a StopKind (stop_kind.h), and 1 if
 //                                                      xce_step has got a SIGTERM from anyone but
-//                                                      its shepherd, or else 0
+//                                                      its shepherd, or else 0; since 0.8: an MpiPhase
 //   kAbort      of the task    exit code               the task asks that all end
 //   kGather                    1: the last piece       a piece of what its tasks tell the others
 //   kGroupPart                 1: the last piece       a piece of its part: see groups.h
+//   kMpiBegan                                          the first task here has initialized MPI
+//   kRelay      receiving host 1: the last piece       a piece of a message to another host
 //
 //   by the command
 //   kInput      of the task,                           what it is to read; none: that was all
@@ -23,6 +25,7 @@
 //   kGathered                  1: the last piece       a piece of what all hosts have gathered
 //   kEnd                       exit code               of an allocation
 //   kGroupDone                 1: the last piece       a piece of the result: see groups.h
+//   kRelay      sending host   1: the last piece       the same piece
 #ifndef XCE_MODEL_STREAM_MESSAGES_H_
 #define XCE_MODEL_STREAM_MESSAGES_H_
 
@@ -54,7 +57,9 @@ struct Message {
     kGathered,
     kEnd,
     kGroupPart,
-    kGroupDone
+    kGroupDone,
+    kMpiBegan,
+    kRelay
   };
   Kind kind = kHello;
   uint32_t rank = 0, value = 0;
@@ -64,7 +69,7 @@ Link::Message encode(const Message& message);
 std::optional<Message> decode(std::string_view bytes);
 // Cuts `bytes` into messages of that kind, at least one; the last has the value 1.
 void send_pieces(Message::Kind kind, std::string_view bytes,
-                 const std::function<void(Link::Message)>& send);
+                 const std::function<void(Link::Message)>& send, uint32_t rank = 0);
 
 // Where a command listens for its hosts, and the secret of 32 bytes that both know.
 struct Meeting {

@@ -1,7 +1,6 @@
-// Ranks, labels and messages of a step.
+// Ranks and messages of a step.
 #include <gtest/gtest.h>
 
-#include "model/stream/labels.h"
 #include "model/stream/layout.h"
 #include "model/stream/messages.h"
 
@@ -31,18 +30,6 @@ TEST(Layout, RanksGoHostByHostOrRoundTheHosts) {
   for (const Layout* layout : {&block, &cyclic})
     for (uint32_t host = 0; host < 3; ++host)
       for (const uint32_t rank : layout->ranks(host)) EXPECT_EQ(layout->host_of(rank), host);
-}
-
-TEST(Labels, EachLineHasTheRankOfItsTask) {
-  Labels labels(11);
-  EXPECT_EQ(labels.add(3, 1, "one\ntw"), "03: one\n");
-  EXPECT_EQ(labels.add(10, 1, "x\n"), "10: x\n");
-  EXPECT_EQ(labels.add(3, 2, "error\n"), "03: error\n");
-  EXPECT_EQ(labels.add(3, 1, "o\n\n"), "03: two\n03: \n");
-  EXPECT_EQ(labels.add(3, 1, "no end"), "");
-  EXPECT_EQ(labels.rest(3, 1), "03: no end\n");
-  EXPECT_EQ(labels.rest(3, 1), "");
-  EXPECT_EQ(labels.add(0, 1, std::string(kMaxLine + 1, 'x')).size(), kMaxLine + 5);
 }
 
 TEST(Messages, AreReadAsTheyWereWritten) {

@@ -175,6 +175,7 @@ absl::StatusOr<cli::TaskRun> tasks_of(const Given& given, const Surroundings& ar
   run.create_dirs = true;
   run.append = absl::StartsWithIgnoreCase(given.text("open-mode"), "a");
   run.label = given.has("label");
+  run.unbuffered = given.has("unbuffered");
   run.pty = given.has("pty");
   run.end_all_on_failure = given.has("kill-on-bad-exit") && given.text("kill-on-bad-exit") != "0";
   run.keep_on_host_loss = given.has("no-kill") && given.text("no-kill") != "off";

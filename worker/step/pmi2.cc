@@ -77,6 +77,14 @@ std::optional<std::string_view> take_pmi_message(std::string_view* input) {
   return all.substr(0, end);
 }
 
+std::optional<stream::MpiPhase> phase_after(std::string_view message) {
+  const std::string command = is_pmi2(message) ? "cmd=" + field_of(parse_fields(message), "cmd")
+                                               : std::string(message.substr(0, message.find(' ')));
+  if (command == "cmd=init") return stream::MpiPhase::kInitialized;
+  if (command == "cmd=finalize") return stream::MpiPhase::kFinalized;
+  return std::nullopt;
+}
+
 Pmi2::Pmi2(std::string name, uint32_t size, const std::string& mapping)
     : name_(std::move(name)), size_(size) {
   job_attributes_["universeSize"] = std::to_string(size);

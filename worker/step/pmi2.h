@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "model/stream/mpi_watch.h"
+
 namespace xce::worker {
 
 inline constexpr size_t kMaxPmiMessageBytes = size_t{64} << 10;
@@ -23,6 +25,9 @@ bool is_pmi2(std::string_view input);
 // Removes the first message of either version from `input`, if it is complete. A PMI-1 line loses
 // its newline; a PMI-2 message keeps its length.
 std::optional<std::string_view> take_pmi_message(std::string_view* input);
+
+// The phase that a task enters with this message of either version, if any.
+std::optional<stream::MpiPhase> phase_after(std::string_view message);
 
 class Pmi2 {
  public:

@@ -16,6 +16,7 @@
 #include <functional>
 #include <future>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <set>
 #include <utility>
@@ -88,6 +89,9 @@ const pmix_value_t* find_value(const pmix_info_t infos[], size_t count, const ch
   return nullptr;
 }
 
+// The keys of letters. Their number is a rank.
+constexpr char kWantsData[] = "get", kHasData[] = "data", kHasNoData[] = "none";
+
 // Ends a collective operation. `id` is unique in the step, and `parts` has the data of all hosts.
 using Completion = std::function<void(uint64_t id, std::string_view parts)>;
 
@@ -120,6 +124,15 @@ class Server final : public PmixServer {
   }
   void group_done(const stream::GroupData& result) override;
   std::string take_errors() override;
+  std::vector<PhaseChange> take_phases() override {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    return std::exchange(phases_, {});
+  }
+  std::vector<Letter> take_letters() override {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    return std::exchange(letters_, {});
+  }
+  void receive(const Letter& letter) override;
 
   // On the library's thread.
   // Exchanges `part` among the hosts of `members`. Ends the step if it cannot.
@@ -130,6 +143,10 @@ class Server final : public PmixServer {
   // Ends the step with an error message.
   void refuse(const std::string& reason);
   pmix_status_t fence(const std::string& part, pmix_modex_cbfunc_t go_on, void* cookie);
+  void enter(PhaseChange change);
+  // Asks a task's host for its data.
+  pmix_status_t fetch(const pmix_proc_t& task, pmix_modex_cbfunc_t done, void* cookie);
+  void send(Letter letter);
   // `release` lets the task exit. It may be null.
   void abort(Abort request, std::function<void()> release);
 
@@ -151,6 +168,10 @@ class Server final : public PmixServer {
   std::mutex mutex_;           // guards all below
   std::vector<stream::GroupData> group_parts_;
   std::map<std::string, Completion> exchanges_;  // by key
+  std::vector<PhaseChange> phases_;
+  std::vector<Letter> letters_;
+  // By rank, oldest first. Each has its own request, because the task may add data in between.
+  std::multimap<uint32_t, std::pair<pmix_modex_cbfunc_t, void*>> fetches_;
   std::string errors_;
   std::vector<std::function<void()>> after_errors_;
   std::optional<std::string> part_;
@@ -160,7 +181,7 @@ class Server final : public PmixServer {
   std::vector<std::function<void()>> abort_releases_;
 };
 
-void end_fence(pmix_modex_cbfunc_t done, void* cookie, std::string_view parts) {
+void hand_over(pmix_modex_cbfunc_t done, void* cookie, std::string_view parts) {
   auto* const kept = new std::string(parts);
   const pmix_release_cbfunc_t release = [](void* text) { delete static_cast<std::string*>(text); };
   done(PMIX_SUCCESS, kept->data(), kept->size(), cookie, release, kept);
@@ -171,7 +192,7 @@ pmix_status_t on_fence(const pmix_proc_t procs[], size_t count, const pmix_info_
   const std::string part = data == nullptr ? "" : std::string(data, size);
   free(data);
   if (count == 1 && procs[0].rank == PMIX_RANK_WILDCARD) return server->fence(part, go_on, cookie);
-  const auto done = [=](uint64_t, std::string_view parts) { end_fence(go_on, cookie, parts); };
+  const auto done = [=](uint64_t, std::string_view parts) { hand_over(go_on, cookie, parts); };
   server->exchange("fence", {procs, procs + count}, part, done);
   return PMIX_SUCCESS;
 }
@@ -241,6 +262,68 @@ pmix_status_t on_abort(const pmix_proc_t* task, void*, int code, const char*, pm
     if (done != nullptr) done(PMIX_SUCCESS, cookie);
   });
   return PMIX_SUCCESS;
+}
+
+template <stream::MpiPhase kPhase>
+pmix_status_t on_phase(const pmix_proc_t* task, void*, pmix_op_cbfunc_t, void*) {
+  server->enter({task->rank, kPhase});
+  return PMIX_OPERATION_SUCCEEDED;
+}
+
+// A task reads data that no fence has brought here.
+pmix_status_t on_direct_modex(const pmix_proc_t* task, const pmix_info_t*, size_t,
+                              pmix_modex_cbfunc_t done, void* cookie) {
+  return server->fetch(*task, done, cookie);
+}
+
+// `answer` is a Letter that says so far that there is no data.
+void on_own_data(pmix_status_t status, char* data, size_t size, void* answer) {
+  const std::unique_ptr<PmixServer::Letter> letter(static_cast<PmixServer::Letter*>(answer));
+  if (status == PMIX_SUCCESS) letter->data.key = kHasData;
+  if (status == PMIX_SUCCESS && data != nullptr) letter->data.bytes.assign(data, size);
+  server->send(std::move(*letter));
+}
+
+void Server::enter(PhaseChange change) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  phases_.push_back(change);
+  (void)eventfd_write(fd_, 1);
+}
+
+void Server::send(Letter letter) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  letters_.push_back(std::move(letter));
+  (void)eventfd_write(fd_, 1);
+}
+
+pmix_status_t Server::fetch(const pmix_proc_t& task, pmix_modex_cbfunc_t done, void* cookie) {
+  if (name_ != task.nspace || task.rank >= plan_.layout.tasks()) return PMIX_ERR_NOT_FOUND;
+  const uint32_t host = plan_.layout.host_of(task.rank);
+  if (host == plan_.place) return PMIX_ERR_NOT_FOUND;
+  {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    fetches_.emplace(task.rank, std::pair(done, cookie));
+  }
+  send({host, {kWantsData, task.rank, ""}});
+  return PMIX_SUCCESS;
+}
+
+void Server::receive(const Letter& letter) {
+  const uint32_t rank = letter.data.number;
+  if (letter.data.key == kWantsData) {
+    const pmix_proc_t task = name_of(rank);
+    auto* const answer = new Letter{letter.host, {kHasNoData, rank, ""}};
+    const pmix_status_t status = PMIx_server_dmodex_request(&task, on_own_data, answer);
+    if (status != PMIX_SUCCESS) on_own_data(status, nullptr, 0, answer);
+    return;
+  }
+  std::unique_lock<std::mutex> lock(mutex_);
+  const auto oldest = fetches_.lower_bound(rank);
+  if (oldest == fetches_.end() || oldest->first != rank) return;
+  const auto [done, cookie] = fetches_.extract(oldest).mapped();
+  lock.unlock();
+  if (letter.data.key == kHasData) return hand_over(done, cookie, letter.data.bytes);
+  done(PMIX_ERR_NOT_FOUND, nullptr, 0, cookie, nullptr, nullptr);
 }
 
 pmix_status_t Server::fence(const std::string& part, pmix_modex_cbfunc_t go_on, void* cookie) {
@@ -337,7 +420,7 @@ void Server::all_met(std::string_view parts) {
     go_on = std::exchange(go_on_, nullptr);
     cookie = cookie_;
   }
-  if (go_on != nullptr) end_fence(go_on, cookie, parts);
+  if (go_on != nullptr) hand_over(go_on, cookie, parts);
 }
 
 std::string Server::open() {
@@ -357,6 +440,9 @@ std::string Server::open() {
   pmix_server_module_t& calls = module.known;
   calls.fence_nb = on_fence;
   calls.abort = on_abort;
+  calls.client_connected = on_phase<stream::MpiPhase::kInitialized>;
+  calls.client_finalized = on_phase<stream::MpiPhase::kFinalized>;
+  calls.direct_modex = on_direct_modex;
   calls.group = on_group;
   calls.log = on_log;
   Infos infos;

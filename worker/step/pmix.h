@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "model/stream/mpi_watch.h"
 #include "worker/step/plan.h"
 
 namespace xce::worker {
@@ -19,6 +20,16 @@ class PmixServer {
   struct Abort {
     uint32_t rank = 0;
     int code = 0;
+  };
+
+  struct PhaseChange {
+    uint32_t rank = 0;
+    stream::MpiPhase phase = stream::MpiPhase::kUnused;
+  };
+  // A message between the servers of two hosts.
+  struct Letter {
+    uint32_t host = 0;  // the other one
+    stream::GroupData data;
   };
 
   virtual ~PmixServer() = default;
@@ -35,6 +46,11 @@ class PmixServer {
   // This host's parts of operations among some hosts. Each is answered by group_done().
   virtual std::vector<stream::GroupData> take_group_parts() = 0;
   virtual void group_done(const stream::GroupData& result) = 0;
+  // Tasks that have connected or finalized, in order.
+  virtual std::vector<PhaseChange> take_phases() = 0;
+  // Requests for the data of other hosts' tasks, and answers to theirs. Each goes to receive() there.
+  virtual std::vector<Letter> take_letters() = 0;
+  virtual void receive(const Letter& letter) = 0;
   // Text for the step's standard error.
   virtual std::string take_errors() = 0;
   // In a step on several hosts, a task waits in its abort until this call. If it exited at once,

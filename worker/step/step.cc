@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <cstring>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -19,8 +20,9 @@
 #include "absl/strings/numbers.h"
 #include "common/base/new_file.h"
 #include "model/types/exit_severity.h"
-#include "model/stream/labels.h"
+#include "model/stream/lines.h"
 #include "model/stream/messages.h"
+#include "model/stream/mpi_watch.h"
 #include "model/stream/stop_kind.h"
 #include "model/stream/stop_mark.h"
 #include "model/stream/turn.h"
@@ -91,6 +93,12 @@ class Step {
   void send_replies(const Pmi2::Replies& replies);
   void finish_pmi2_abort();
   void listen_to_pmix();
+  void enter(Task* task, stream::MpiPhase phase);
+  void end_if_mpi_task_is_lost();
+  Task& task_of(uint32_t rank) {
+    return tasks_[static_cast<size_t>(std::find(ranks_.begin(), ranks_.end(), rank) - ranks_.begin())];
+  }
+  void send_pieces(Message::Kind kind, std::string_view bytes, uint32_t rank = 0);
   void abort(uint32_t rank, int code);
   // All tasks here wait for those of the other hosts.
   void meet(std::string_view part);
@@ -114,7 +122,9 @@ class Step {
   const pid_t shepherd_ = take_shepherd_pid();
   stream::StopKind mark_ = stream::StopKind::kNone;  // from the shepherd
   bool got_foreign_sigterm_ = false;                 // not from the shepherd
-  stream::Labels labels_;
+  stream::Lines lines_;  // without an uplink, like the next one
+  stream::MpiWatch mpi_;
+  bool mpi_began_ = false;
   Pmi pmi_;
   Pmi2 pmi2_;
   size_t aborting_task_ = 0;  // see finish_pmi2_abort()
@@ -124,13 +134,15 @@ class Step {
   bool meeting_ = false;  // this host's part was sent
   std::string parts_;     // of all hosts, as far as they have come
   std::string group_result_;
+  std::map<uint32_t, std::string> relayed_;  // incomplete messages, by host
 };
 
 Step::Step(const Plan& plan)
     : plan_(plan),
       ranks_(plan.ranks()),
       tasks_(ranks_.size()),
-      labels_(plan.layout.tasks()),
+      lines_(plan.layout.tasks(),
+             plan.label ? stream::LineMode::kLabeled : stream::LineMode::kWhole),
       pmi_(plan.name, plan.layout.tasks(), plan.layout.process_mapping()),
       pmi2_(plan.name, plan.layout.tasks(), plan.layout.process_mapping()) {
   if (plan.meeting)
@@ -153,7 +165,7 @@ void Step::start() {
   if (plan_.mpi == Plan::kPmix) pmix_ = load_pmix(plan_, &wrong);
   for (size_t i = 0; i < tasks_.size(); ++i) {
     if (wrong.empty()) {
-      const int error = tasks_[i].start(plan_, i, plan_.meeting || plan_.label,
+      const int error = tasks_[i].start(plan_, i, plan_.meeting || !lines_.passes_all(),
                                         pmix_ ? pmix_->variables(i) : Words());
       if (error != 0) wrong = std::string("cannot start a process: ") + std::strerror(error);
     }
@@ -171,8 +183,7 @@ void Step::take(uint32_t rank, uint32_t stream, std::string_view bytes) {
     uplink_->link().send(stream::encode({Message::kOutput, rank, stream, std::string(bytes)}));
     return;
   }
-  write_all(static_cast<int>(stream),
-            plan_.label ? labels_.add(rank, stream, bytes) : std::string(bytes));
+  write_all(static_cast<int>(stream), lines_.add(rank, stream, bytes));
 }
 
 void Step::wait_for(Task* task, uint32_t rank, Turn* turn) {
@@ -221,7 +232,7 @@ void Step::tell_ends() {
     };
     for (const uint32_t stream : {1u, 2u}) {
       for (int n = 0; n < kLastPieces && task.read_output(stream, take_it);) ++n;
-      if (!uplink_) write_all(static_cast<int>(stream), labels_.rest(ranks_[i], stream));
+      if (!uplink_) write_all(static_cast<int>(stream), lines_.rest(ranks_[i], stream));
     }
     if (task.pmi_fd() >= 0) listen_to_pmi(&task, ranks_[i]);  // it may have aborted
     if (pmix_) listen_to_pmix();
@@ -233,9 +244,13 @@ void Step::tell_ends() {
       worst_severity_ = severity;
       worst_ = task.status();
     }
-    if (uplink_)
-      uplink_->link().send(stream::encode(
-          {Message::kEnded, ranks_[i], static_cast<uint32_t>(task.status()), task.mark}));
+    if (uplink_) {
+      uplink_->link().send(
+          stream::encode({Message::kEnded, ranks_[i], static_cast<uint32_t>(task.status()),
+                          task.mark + static_cast<char>(task.mpi_phase)}));
+    } else if (task.mark[0] == 0) {
+      mpi_.ended(ranks_[i], code_of(task.status()), task.mpi_phase, steady_ms());
+    }
   }
 }
 
@@ -277,12 +292,19 @@ void Step::obey(const Message& message) {
       if (const auto result = stream::parse_group_data(std::exchange(group_result_, "")))
         pmix_->group_done(*result);
       return;
+    case Message::kRelay:
+      relayed_[message.rank] += message.bytes;
+      if (message.value == 0 || !pmix_) return;
+      if (const auto data = stream::parse_group_data(relayed_.extract(message.rank).mapped()))
+        pmix_->receive({message.rank, *data});
+      return;
     default: return;  // of a newer version
   }
 }
 
 void Step::listen_to_pmi(Task* task, uint32_t rank) {
   for (const std::string& message : task->read_pmi()) {
+    if (const auto phase = phase_after(message)) enter(task, *phase);
     if (is_pmi2(message)) {
       send_replies(pmi2_.answer(rank, message));
     } else if (const std::string answer = pmi_.answer(message); !answer.empty()) {
@@ -299,10 +321,7 @@ void Step::listen_to_pmi(Task* task, uint32_t rank) {
 }
 
 void Step::send_replies(const Pmi2::Replies& replies) {
-  for (const Pmi2::Reply& reply : replies) {
-    const auto task = std::find(ranks_.begin(), ranks_.end(), reply.rank) - ranks_.begin();
-    tasks_[static_cast<size_t>(task)].write_pmi(reply.bytes);
-  }
+  for (const Pmi2::Reply& reply : replies) task_of(reply.rank).write_pmi(reply.bytes);
 }
 
 // A PMI-2 client does not send the code of its abort, but exits with it. So the abort takes effect
@@ -317,14 +336,38 @@ void Step::finish_pmi2_abort() {
 void Step::listen_to_pmix() {
   if (const auto part = pmix_->take_part()) meet(*part);
   for (const stream::GroupData& part : pmix_->take_group_parts())
-    stream::send_pieces(Message::kGroupPart, to_bytes(part), [this](stream::Link::Message piece) {
-      uplink_->link().send(std::move(piece));
-    });
+    send_pieces(Message::kGroupPart, to_bytes(part));
+  for (const PmixServer::Letter& letter : pmix_->take_letters())
+    send_pieces(Message::kRelay, to_bytes(letter.data), letter.host);
+  for (const auto& [rank, phase] : pmix_->take_phases()) enter(&task_of(rank), phase);
   const auto request = pmix_->take_abort();  // first, so that its message is among the errors
   const std::string errors = pmix_->take_errors();
   for (size_t at = 0; at < errors.size(); at += stream::kPiece)
     take(ranks_[0], 2, std::string_view(errors).substr(at, stream::kPiece));
   if (request) abort(request->rank, request->code);
+}
+
+void Step::enter(Task* task, stream::MpiPhase phase) {
+  task->mpi_phase = phase;
+  if (std::exchange(mpi_began_, true)) return;
+  if (!uplink_) return mpi_.began();
+  uplink_->link().send(stream::encode({Message::kMpiBegan, 0, 0, ""}));
+}
+
+// With an uplink, the command decides this for all hosts.
+void Step::end_if_mpi_task_is_lost() {
+  const auto loss = mpi_.take_loss(steady_ms());
+  if (!loss || abort_code_) return;
+  write_all(2, "xce_step: task " + std::to_string(loss->rank) +
+                   " ended without MPI_Finalize; stopping the other tasks\n");
+  abort(loss->rank, loss->code);
+  kill_at_ms_ = steady_ms() + kKillWaitMs;
+}
+
+void Step::send_pieces(Message::Kind kind, std::string_view bytes, uint32_t rank) {
+  stream::send_pieces(
+      kind, bytes, [this](stream::Link::Message piece) { uplink_->link().send(std::move(piece)); },
+      rank);
 }
 
 void Step::abort(uint32_t rank, int code) {
@@ -336,9 +379,7 @@ void Step::abort(uint32_t rank, int code) {
 void Step::meet(std::string_view part) {
   if (plan_.layout.hosts() == 1) return all_met(part);
   meeting_ = true;
-  stream::send_pieces(Message::kGather, part, [this](stream::Link::Message piece) {
-    uplink_->link().send(std::move(piece));
-  });
+  send_pieces(Message::kGather, part);
 }
 
 void Step::all_met(std::string_view parts) {
@@ -363,9 +404,10 @@ int Step::run() {
     turn.add(signal_fd_, POLLIN, [this] { reap(); });
     if (pmix_) turn.add(pmix_->fd(), POLLIN, [this] { listen_to_pmix(); });
     for (size_t i = 0; i < tasks_.size(); ++i) wait_for(&tasks_[i], ranks_[i], &turn);
-    turn.until(std::min(kill_at_ms_, abort_at_ms_));
+    turn.until(std::min({kill_at_ms_, abort_at_ms_, mpi_.due_ms()}));
     turn.run();
     finish_pmi2_abort();
+    end_if_mpi_task_is_lost();
     for (const std::string& bytes : std::exchange(messages, {}))
       if (const auto message = stream::decode(bytes)) obey(*message);
     if (uplink_)

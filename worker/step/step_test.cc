@@ -50,6 +50,23 @@ TEST(Step, ItEndsByTheSignalThatEndedItsTask) {
   EXPECT_EQ(run("", "-- sh -c 'kill -TERM $$'").exit_code, 128 + 15);
 }
 
+TEST(Step, LinesOfTasksDoNotMix) {
+  const std::string dir = testing::TempDir();
+  const Outcome both = run("XCE_STEP_TASKS=2 D=" + dir,
+                           "-- sh -c 'printf $XCE_RANK; touch $D/half$XCE_RANK; "
+                           "until [ -e $D/half$((1 - XCE_RANK)) ]; do sleep 0.01; done; echo a'");
+  EXPECT_EQ(both.lines, (Lines{"0a\n", "1a\n"}));
+}
+
+TEST(Step, EndsWhenATaskDiesAfterItHasInitializedMpi) {
+  const Outcome lost = run("XCE_STEP_TASKS=2",
+                           "-- bash -c 'echo cmd=init >&$PMI_FD; read -r line <&$PMI_FD; "
+                           "[ $PMI_RANK = 0 ] || exit 3; exec sleep 1000'");
+  EXPECT_EQ(lost.lines,
+            Lines{"xce_step: task 1 ended without MPI_Finalize; stopping the other tasks\n"});
+  EXPECT_EQ(lost.exit_code, 3);
+}
+
 TEST(Step, TasksMeetByPmi) {
   const Outcome met = run("XCE_STEP_TASKS=2",
                           "-- bash -c 'ask() { echo \"$1\" >&$PMI_FD; read -r line <&$PMI_FD; }; "

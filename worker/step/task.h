@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "model/stream/mpi_watch.h"
 #include "worker/step/plan.h"
 
 namespace xce::worker {
@@ -57,7 +58,8 @@ class Task {
   bool has_ended() const { return pid_ == 0; }
   int status() const { return status_; }
   bool told = false;  // all of it, to the command
-  std::string mark{'\0'};  // the bytes of its Message::kEnded
+  stream::MpiPhase mpi_phase = stream::MpiPhase::kUnused;
+  std::string mark{'\0', '\0'};  // the first bytes of its Message::kEnded
 
  private:
   // In the new process: files are its input, output and errors; -1: as they are.

@@ -32,6 +32,17 @@ class MpiTest(ClusterTest):
                 result = self.attempt(srun(f"-N 2 -n 2 --mpi={mpi}", f"{program} abort"))
                 self.assertEqual(result.returncode, 7, result.stdout)
 
+    def test_a_step_ends_with_the_code_of_a_rank_that_dies(self) -> None:
+        for program, mpi in mpi_programs.SUMS.items():
+            with self.subTest(program):
+                result = self.attempt(srun(f"-N 2 -n 2 --mpi={mpi}", f"{program} die"))
+                self.assertEqual(result.returncode, 128 + 9, result.stdout)
+
+    def test_open_mpi_fetches_remote_data_on_demand(self) -> None:
+        settings = "OMPI_MCA_pmix_base_async_modex=1 OMPI_MCA_pmix_base_collect_data=0"
+        command = srun("-N 2 --ntasks-per-node 2 --mpi=pmix", "sum.openmpi")
+        self.assertEqual(self.sh(f"{settings} {command}"), "sum 6, 2 here")
+
     @needs_prefixes
     def test_open_mpi_works_with_each_pmix_on_the_hosts(self) -> None:
         programs = ("sum.openmpi", "sum.openmpi5")

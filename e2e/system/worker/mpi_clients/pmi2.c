@@ -1,5 +1,6 @@
 // Behaves like sum.c, but uses only Slurm's libpmi2.
 #include <assert.h>
+#include <signal.h>
 #include <slurm/pmi2.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@ int main(int argc, char** argv) {
   sprintf(value, "%d; a=b\nc", rank);
   assert(PMI2_KVS_Put(key, value) == 0 && PMI2_Info_PutNodeAttr(key, "here") == 0);
   assert(PMI2_KVS_Fence() == 0);
+  if (argc > 1 && rank == size - 1 && argv[1][0] == 'd') raise(SIGKILL);
   if (argc > 1 && rank == size - 1) PMI2_Abort(7, argv[1]);
   assert(PMIX_Ring(value, &place, &places, left, right, kSize) == 0 && place == rank);
   assert(atoi(left) == (rank + size - 1) % size && atoi(right) == (rank + 1) % size);

@@ -1,6 +1,7 @@
 // Prints the sum of the ranks and the number of ranks on the first host.
-// With an argument, the last rank aborts with code 7 instead.
+// With the argument "abort", the last rank aborts with code 7 instead. With "die", it is killed.
 #include <mpi.h>
+#include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -15,6 +16,7 @@ int main(int argc, char** argv) {
   MPI_Comm_size(MPI_COMM_WORLD, &size);
   if (argc > 1) {
     MPI_Barrier(MPI_COMM_WORLD);
+    if (rank == size - 1 && argv[1][0] == 'd') raise(SIGKILL);
     if (rank == size - 1) MPI_Abort(MPI_COMM_WORLD, 7);
     pause();
   }
