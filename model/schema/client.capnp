@@ -270,6 +270,8 @@ struct HostAttrs $model $outOfLine {
       $description("numeric address at which other hosts reach this one; empty if its worker does not report one");
   memoryPerCpuMb @23 :UInt32 $since("0.8") $json("none")
       $description("memory per CPU in MiB that a job gets here if neither it nor its queue names any");
+  onlyUser @24 :Text $since("0.8")
+      $description("the host runs only this user's jobs, because its worker is not root; usually empty");
 }
 
 struct GpuDevice $model {  # a card, or a MIG instance or partition of one
@@ -399,6 +401,11 @@ struct OutputStart $model $hasEmpty {
   stderrBytes @2 :UInt64 $public;
 }
 # Hosts on which earlier attempts failed. A retry does not start on them before untilMs.
+struct FailedLaunch $model {
+  host @0 :Text $public;
+  reason @1 :Text $public;
+  reasonCode @2 :Code $public;
+}
 struct AvoidedHosts $model $hasEmpty {
   hosts @0 :Text $public;  # "n[1-3,7]"
   untilMs @1 :Int64 $public $description("time after which the job may start on these hosts again");
@@ -516,7 +523,7 @@ struct AttemptLog $model $hasEmpty $outOfLine {
   lentCpus @31 :List(UInt32) $since("0.5") $public $json("hidden");
   completingMs @34 :Int64 $since("0.5") $public $json("hidden");  # since when it only waits for epilogs; 0: it does not
   avoided @23 :AvoidedHosts $since("0.5") $public $rare $json("none")
-      $description("hosts that a waiting retry avoids because attempts failed there");
+      $description("hosts that the waiting job avoids because it failed there, or because they are another user's");
   # how long it has held hosts since it last waited for its turn in the queue
   expeditedMs @24 :UInt64 $since("0.5") $public $json("hidden");
   # it waits as if it had been submitted just after this job; 0: by its own ID
@@ -554,6 +561,8 @@ struct AttemptLog $model $hasEmpty $outOfLine {
   assumedAllocs @48 :List(Alloc) $since("0.8") $public $anyDaemon $rare $json("hidden");
   # the part of suspendedMs in which its shepherd paused it for an expired lease
   leasePausedS @49 :UInt32 $since("0.8") $public $anyDaemon $json("hidden");
+  # the hosts that could not start the job since it last ran, oldest first
+  failedLaunches @50 :List(FailedLaunch) $since("0.8") $public $rare $json("hidden");
 }
 
 # What few jobs ask for.
@@ -971,6 +980,12 @@ struct IndexRange $model {
 }
 
 # the first attempt that an outage ended
+struct LaunchEvidence $model {
+  jobId @0 :UInt64 $cxxName("job");
+  uid @1 :UInt32;
+  startedOn @2 :Text;
+  cause @3 :Text;  # the code of FailedLaunch.reason
+}
 struct HostLoss $model {
   timeMs @0 :Int64;
   jobId @1 :UInt64 $cxxName("job") $jsonName("job_id");
@@ -1072,6 +1087,10 @@ struct Host $model $outOfLine {
   # from Configuration.hostWeights; 0: it has the default weight
   weight @28 :UInt32 $since("0.7") $json("none")
       $description("jobs prefer hosts with a lower weight; null: the default, which is 1");
+  # The next three are explained in controller/state/operations/jobs/attempts/failing_hosts.h.
+  lastLaunchFailed @29 :Bool $since("0.8") $json("hidden");
+  launchEvidence @30 :List(LaunchEvidence) $since("0.8") $rare $json("hidden");
+  launchDrainEndMs @31 :Int64 $since("0.8") $json("hidden");  # 0: it is not drained for that evidence
 }
 
 # Hosts that a provider starts and stops: docs/internals/pools.md.
@@ -1831,7 +1850,10 @@ struct MemberCtrl $model $cxxName("MemberControl") {
   port @3 :UInt16;
 }
 
-enum SiteEvent $model { none @0; prologFailed @1; epilogFailed @2; epilogEnded @3; gpuUsage @4; }
+enum SiteEvent $model {
+  none @0; prologFailed @1; epilogFailed @2; epilogEnded @3; gpuUsage @4;
+  launchesRepaired @5 $since("0.8");  # what a failed launch lacked is available again
+}
 enum NotifyKind $model {
   start @0; finish @1; fail @2; stop @3; chkpt @4; resumed @5;
   stopping @6 $since("0.7");  # the script's shepherd found it running, and has begun to stop it. Only with Job.byVerdict

@@ -23,6 +23,11 @@ struct HostAttrs {
   XCE_MEMBERS(HostAttrs);
 };
 
+// A job that could not start on a host, and then started on another one.
+struct LaunchEvidence {
+  XCE_MEMBERS(LaunchEvidence);
+};
+
 struct HostLoss {  // an outage of a host, and the first attempt that it ended
   XCE_MEMBERS(HostLoss);
 };

@@ -82,6 +82,11 @@ struct OutputStart {
   XCE_MEMBERS(OutputStart);
 };
 
+// A host that could not start a job.
+struct FailedLaunch {
+  XCE_MEMBERS(FailedLaunch);
+};
+
 // Hosts on which earlier attempts failed. A retry does not start on them before `until_ms`.
 struct AvoidedHosts {
   XCE_MEMBERS(AvoidedHosts);

@@ -75,6 +75,8 @@ TEST(Redaction, OnlyTheseTextsArePublic) {
       "EarlierOutput.host",
       "EarlierOutput.stderrFile",
       "EarlierOutput.stdoutFile",
+      "FailedLaunch.host",
+      "FailedLaunch.reason",
       "Gres.name",
       "Job.reason",
       "Job.stderrFile",

@@ -272,6 +272,8 @@ inline constexpr Rule kSkipAtPlacement{kVersion08};
 inline constexpr Rule kCancelAtLimit{kVersion08};
 // Against the limit on bytes, a dependency counts as the memory that it takes (limit_table.h).
 inline constexpr Rule kDependencyMemory{kVersion08};
+// A job that could not start is tried on another host (failed_launches.h).
+inline constexpr Rule kFailedLaunches{kVersion08};
 
 }  // namespace rule
 

@@ -59,7 +59,7 @@ class ClockStep {
   void move_hosts() {
     for (const auto& [name, stored] : tables_.hosts.all()) {
       Host& host = *tables_.hosts.find(name);
-      move(host.joined_ms, host.unreachable_ms, host.drained_ms);
+      move(host.joined_ms, host.unreachable_ms, host.drained_ms, host.launch_drain_end_ms);
       for (HostLoss& loss : host.losses) move(loss.time_ms);
       if (!host.reboot.empty()) {
         HostReboot reboot = host.reboot;

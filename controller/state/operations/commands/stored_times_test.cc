@@ -23,7 +23,7 @@ constexpr char kMoved[] =
     "AttemptLog.outcomeMs AttemptLog.pausedAtMs AttemptLog.progressMs AttemptLog.restoredMs "
     "AttemptLog.resumedAtMs AttemptLog.stoppingMs AvoidedHosts.untilMs "
     "GpuUsage.lastBusyMs GpuUsage.startMs GpuUsage.warnedMs "
-    "Host.drainedMs Host.joinedMs Host.unreachableMs HostLoss.timeMs "
+    "Host.drainedMs Host.joinedMs Host.launchDrainEndMs Host.unreachableMs HostLoss.timeMs "
     "HostReboot.issuedMs HostReboot.requestedMs "
     "Instance.idleMs Instance.requestedMs Instance.startedMs "
     "Job.eligibleMs Job.endMs Job.placedMs Job.startMs Job.submitMs "
