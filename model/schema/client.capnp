@@ -234,7 +234,8 @@ struct Join $model {
   instanceKey @10 :Text $since("0.5");  # set by the primary: the Instance.key in the worker's certificate; empty: none
   hostKey @11 :Text $since("0.5");  # set by the primary: see Instance
   term @14 :UInt64 $since("0.7");  # of a worker or scheduler, set by the primary: its Raft term
-  results @15 :List(UInt64) $since("0.8");  # of a worker: jobs whose final reports follow this join
+  # of a worker: copies of final reports in its outbox. They correct assumed outcomes before a job can restart there
+  results @15 :List(Report) $since("0.8");
 }
 
 struct HostAttrs $model $outOfLine {

@@ -54,6 +54,10 @@ struct JobFilter {
 // Whether the job is one of those that the filter's criteria describe; ids, pages and order aside.
 bool matches(const Job& job, const JobFilter& filter);
 
+struct Report {  // of a worker: see client.capnp
+  XCE_MEMBERS(Report);
+};
+
 struct Join {
   XCE_MEMBERS(Join);
 };
@@ -209,10 +213,6 @@ struct PendReason {
 
 struct PendReasons {
   XCE_MEMBERS(PendReasons);
-};
-
-struct Report {  // of a worker: see client.capnp
-  XCE_MEMBERS(Report);
 };
 
 struct Notify {

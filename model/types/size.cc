@@ -79,11 +79,12 @@ bool is_about_rules([[maybe_unused]] const T& value, [[maybe_unused]] const void
   return false;
 }
 
-// These two fields of 0.6 are not last in their list.
+// These fields count only if they are set, wherever they are in their list.
 template <typename T>
 bool is_about_restore([[maybe_unused]] const T& value, [[maybe_unused]] const void* field) {
   if constexpr (std::is_same_v<T, AttemptLog>)
     return field == &value.restored_ms || field == &value.restored_signals;
+  if constexpr (std::is_same_v<T, Job>) return field == &value.restores;
   return false;
 }
 
