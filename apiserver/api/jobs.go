@@ -154,7 +154,7 @@ func (s *Server) registerJobs(api huma.API) {
 	s.registerSubmit(api, op("submit-job", http.MethodPost, "/api/v1/jobs", "Submit a job or an array", changing, http.StatusCreated))
 	get := readable(op("get-job", http.MethodGet, "/api/v1/jobs/{id}", "Get a job", looks, http.StatusOK))
 	get.Description = "If id is an array ID, this operation applies only to the array's first " +
-		"task, which has the same ID. For the whole array, use /api/v1/arrays/{id}."
+		"task. For the whole array, use /api/v1/arrays/{id}."
 	huma.Register(api, shows(get, oneJob),
 		func(ctx context.Context, in *jobInput) (*answer, error) {
 			about := func(event *model.Event) bool { return event.Concerns(in.ID) }

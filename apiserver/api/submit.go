@@ -29,7 +29,7 @@ type submitInput struct {
 }
 
 type submitted struct {
-	ID       uint64   `json:"id" doc:"ID of the job, or of the array's first task"`
+	ID       uint64   `json:"id" doc:"ID of the job, or of the array"`
 	ArrayID  *uint64  `json:"array_id"`
 	Count    uint32   `json:"count" doc:"number of jobs created"`
 	Existing bool     `json:"existing" doc:"true if an earlier request with this Idempotency-Key already created the job"`

@@ -59,12 +59,12 @@ func (e *Event) Index() uint64 {
 	return max(e.Revision, e.Job.ModifyIndex)
 }
 
-// Concerns says whether the event tells of the job of this id.
+// Concerns says whether the event tells of the job or array of this id.
 func (e *Event) Concerns(id uint64) bool {
 	if e.Kind == "job_removed" {
 		return (&Job{ID: e.ID, Tasks: e.Tasks}).StandsFor(id)
 	}
-	return e.Job != nil && e.Job.StandsFor(id)
+	return e.Job != nil && (e.Job.StandsFor(id) || e.Job.ArrayID == id)
 }
 
 // Connection says how the apiserver stands to its controllers.

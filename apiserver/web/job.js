@@ -141,14 +141,14 @@ async function dependencies(job) {
   );
 }
 
-// An array has the ID of its first task, so a user who opens that ID may mean the whole array.
-async function wholeArray(job) {
-  if (job.array_id !== job.id) return null;
-  const array = await get(`arrays/${job.id}`);
+// An array's ID opens its first task, but the user may mean the whole array.
+async function wholeArray(job, id) {
+  if (job.array_id !== id) return null;
+  const array = await get(`arrays/${id}`);
   return make(
     "p",
     { id: "whole-array" },
-    make("a", { href: `?array=${job.id}` }, `Array ${job.id}`),
+    make("a", { href: `?array=${id}` }, `Array ${id}`),
     " ",
     badge(array.state),
     ` ${count(array.tasks, "task")}: ${taskStates(array)}. This page shows only the array's first task.`,
@@ -212,12 +212,12 @@ export async function refreshJob(id) {
   const job = await get(`jobs/${id}`);
   const [archived, array, before, { planned, why }, moved, charts, page] = await Promise.all([
     isArchived(job),
-    wholeArray(job),
+    wholeArray(job, id),
     dependencies(job),
     outlookOf(job),
     estimate(job),
     usageCharts(job),
-    job.steps ? get(`jobs?step_of=${id}&order=desc&limit=${STEPS}`) : { jobs: [] },
+    job.steps ? get(`jobs?step_of=${job.id}&order=desc&limit=${STEPS}`) : { jobs: [] },
   ]);
   if (Number(new URLSearchParams(location.search).get("job")) !== id) return;
   document.title = `${job.state.toLowerCase()}: ${job.name || "job"} ${job.array_id ? `${job.array_id}[${job.array_index}]` : id} – XCE`;

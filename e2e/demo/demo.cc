@@ -157,7 +157,8 @@ bool Demo::submit_example(Client& client, const Example& example) {
     ledger_.failed_call();
     return false;
   }
-  ledger_.acknowledged(id, std::max(count, 1u), example.outcome);
+  const int64_t first = tasks.empty() ? id : id + 1;  // tasks follow their array's ID
+  ledger_.acknowledged(first, std::max(count, 1u), example.outcome);
   if (std::string(example.outcome) == "KILLED") {
     const uint64_t ids[] = {static_cast<uint64_t>(id)};
     // Let it run for a moment, as a person would, then kill it.

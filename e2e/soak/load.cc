@@ -114,7 +114,8 @@ void Load::library(Client* client, const std::string& name, Random* random) {
   uint32_t count = 1;
   const int64_t id = client->submit(spec, &count);
   if (id < 0) return failed(name, absl::StrCat("submit: ", last_error()));
-  booked(name, id, std::max(count, 1u), job, began);
+  const int64_t first = spec.narray != 0 ? id + 1 : id;  // tasks follow their array's ID
+  booked(name, first, std::max(count, 1u), job, began);
 }
 
 // Makes a job that waits until it is released, or one that runs until it is killed, and does so.

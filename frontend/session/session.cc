@@ -336,25 +336,29 @@ absl::StatusOr<int64_t> Session::now_ms() {
 
 namespace {
 
-Resolved resolved(const Job& job) {
-  const bool array = job.array_id == job.id;
-  const std::string text = array ? absl::StrCat(job.id) : id_of(job);
-  return {text, job.id, array, job.state, job.array_id, !job.spec.options->calendar.empty()};
+// `id` is the job's or its array's.
+Resolved resolved(const Job& job, JobId id) {
+  const bool array = job.array_id == id;
+  const std::string text = array ? absl::StrCat(id) : id_of(job);
+  return {text, id, array, job.state, job.array_id, !job.spec.options->calendar.empty()};
 }
 
-// The id of an array's last task that is remembered; 0: there is none.
-absl::StatusOr<JobId> last_task(Session& session, JobId array) {
+// The IDs of an array's first task, and of its last one that is remembered; 0: there is none.
+struct TaskIds {
+  JobId first = 0, last = 0;
+};
+absl::StatusOr<TaskIds> task_ids(Session& session, JobId array) {
   JobFilter filter;
   filter.array_id = array;
   filter.limit = 1;
   filter.descending = true;
-  JobId last = 0;
+  TaskIds ids;
   const absl::Status status = session.all_jobs(filter, [&](const Job& row) {
-    last = row.id + row.tasks - 1;
+    ids = {row.first_task_id(), row.id + row.tasks - 1};
     return false;
   });
   if (!status.ok()) return status;
-  return last;
+  return ids;
 }
 
 // Where the task of an index must be, if there is one: among these ids, of which `at` is asked for
@@ -368,12 +372,12 @@ struct Search {
 // any of them.
 absl::StatusOr<std::map<uint32_t, Resolved>> find_tasks(Session& session, JobId array,
                                                         const std::vector<uint32_t>& indices) {
-  ASSIGN_OR_RETURN(const auto last, last_task(session, array));
+  ASSIGN_OR_RETURN(const TaskIds ids, task_ids(session, array));
   std::map<uint32_t, Resolved> found;
   std::vector<Search> open;
   for (const uint32_t index : indices) {
-    const JobId high = std::min(last, array + index);
-    if (last != 0) open.push_back({index, array, high, high});
+    const JobId high = std::min(ids.last, ids.first + index);
+    if (ids.last != 0) open.push_back({index, ids.first, high, high});
   }
   for (bool first = true; !open.empty(); first = false) {
     JobFilter filter;
@@ -390,7 +394,7 @@ absl::StatusOr<std::map<uint32_t, Resolved>> find_tasks(Session& session, JobId 
       Search search = open[i];
       const auto task = tasks.find(search.at);
       if (task != tasks.end() && task->second.array_index == search.index) {
-        found[search.index] = resolved(task->second);
+        found[search.index] = resolved(task->second, search.at);
         found[search.index].array = false;
         found[search.index].text = format_job_id(search.at, array, search.index);
         continue;
@@ -444,7 +448,9 @@ absl::StatusOr<std::vector<Resolved>> resolve(Session& session, const std::vecto
         ids.begin() + static_cast<std::ptrdiff_t>(at),
         ids.begin() + static_cast<std::ptrdiff_t>(std::min(at + kIdsPerPage, ids.size())));
     const absl::Status status = session.all_jobs(filter, [&](const Job& job) {
-      known[job.id] = resolved(job);
+      known[job.id] = resolved(job, job.id);
+      if (job.own_array_id && job.answers_for(job.array_id))
+ known[job.array_id] = resolved(job, job.array_id);
       return true;
     });
     if (!status.ok()) return status;
@@ -463,8 +469,8 @@ absl::StatusOr<std::vector<Resolved>> resolve(Session& session, const std::vecto
       continue;
     }
     if (known.count(ref.id) == 0) {  // perhaps an array whose first task is no longer remembered
-      ASSIGN_OR_RETURN(const auto last, last_task(session, ref.id));
-      if (last != 0) known[ref.id] = {absl::StrCat(ref.id), ref.id, true, JobState::kPending};
+      ASSIGN_OR_RETURN(const TaskIds tasks, task_ids(session, ref.id));
+      if (tasks.last != 0) known[ref.id] = {absl::StrCat(ref.id), ref.id, true, JobState::kPending};
     }
     const auto it = known.find(ref.id);
     if (it == known.end())

@@ -56,9 +56,11 @@ int wait_for_end(xcecli_ctx_t own, uint64_t id, int64_t end_ms, News* news, xce_
     if (rc >= 0 && ended(**out)) return 0;
     if (rc >= 0) {
       const bool known = (*out)->njobs > 0;
+      const uint64_t asked = std::exchange(id, known ? (*out)->jobs[0].id : id);
       xce_free_job_page(*out);
       *out = nullptr;
       if (!known) return refuse(-E_XCE_NOENT, code::kAwaitedJobNotFound());
+      if (id != asked) continue;  // an array's ID means its first task
     } else if (!xce_is_retriable(rc)) {
       return rc;
     }

@@ -155,7 +155,7 @@ Json array_schema() {
   Json failures = list_of(all_required(object_schema(std::move(group))));
   failures["description"] = "the tasks that did not succeed, by cause, the largest group first";
   return all_required(object_schema(
-      {{"id", type("integer", "job ID of the array's first task")},
+      {{"id", type("integer", "ID of the array")},
        {"name", type("string")},
        {"user", type("string")},
        {"queue", type("string")},

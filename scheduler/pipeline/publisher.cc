@@ -125,7 +125,10 @@ int Publisher::ask_for(const std::vector<JobId>& ids) {
         for (const Job& job : page) {
           shared_->view.put_job(job);
           missing.erase(missing.lower_bound(job.id), missing.lower_bound(job.id + job.tasks));
-          if (job.array_id == job.id) arrays.insert(job.id);
+          if (job.array_id != 0 && job.answers_for(job.array_id)) {
+            missing.erase(job.array_id);
+            arrays.insert(job.array_id);
+          }
         }
       });
       if (!put) return -E_XCE_STALE;

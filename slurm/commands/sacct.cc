@@ -293,7 +293,7 @@ std::map<JobId, JobId> heirs_of_named_arrays(const Question& question,
                                              const std::map<JobId, Job>& jobs) {
   std::vector<Job> listed;
   for (const auto& [id, job] : jobs) {
-    if (job.array_id == 0 || (id != job.array_id && is_ended(job.state))) continue;
+    if (job.array_id == 0 || (id != job.first_task_id() && is_ended(job.state))) continue;
     Job accounted = as_accounted(job);
     if (takes(question, accounted)) listed.push_back(std::move(accounted));
   }

@@ -44,7 +44,7 @@ absl::Status copy_file(const Given& given) {
   ASSIGN_OR_RETURN(const std::vector<StepRef> refs, parse_steps(id));
 
   Broadcast copy;
-  copy.job = ref.id;  // inside the first task of an array, that is the array's ID
+  copy.job = ref.id;
   copy.source = given.words[0];
   copy.destination = absolute(given.words[1], surroundings().dir);
   copy.force = given.has("force");

@@ -19,7 +19,6 @@
 #include "slurm/commands.h"
 #include "slurm/commands/chosen_jobs.h"
 #include "slurm/display/choice.h"
-#include "slurm/display/own_task.h"
 #include "slurm/display/show.h"
 #include "slurm/stored_names.h"
 #include "submission/slurm/words.h"
@@ -214,7 +213,7 @@ absl::StatusOr<JobControl> control_of(const Given& given) {
 absl::StatusOr<Selection> select_jobs(cli::Session& session, const Given& given,
                                       const Choice& choice, const JobControl& control,
                                       const std::vector<StepRef>& refs) {
-  ASSIGN_OR_RETURN(NamedJobs found, resolve_refs(session, refs, IdUse::kCancel));
+  ASSIGN_OR_RETURN(NamedJobs found, resolve_refs(session, refs, IdUse::kChange));
   const bool signals = is_signal(control);
   const bool signals_steps = signals && control.signal_to != SignalTo::kScript;
   Targets targets;
@@ -242,7 +241,7 @@ absl::StatusOr<Selection> select_jobs(cli::Session& session, const Given& given,
 // Adds the step with this number of the job that `ref` names, if the filters choose that job.
 absl::Status select_step(cli::Session& session, const Given& given, const Choice& choice,
                          const StepRef& ref, uint32_t number, Selection* to) {
-  ASSIGN_OR_RETURN(NamedJobs of, resolve_refs(session, {ref}, IdUse::kCancel));
+  ASSIGN_OR_RETURN(NamedJobs of, resolve_refs(session, {ref}, IdUse::kChange));
   to->missing.insert(to->missing.end(), of.missing.begin(), of.missing.end());
   for (const NamedPart& part : of.parts) of.jobs.push_back(part.whole());  // it is one step
   for (cli::Resolved& job : of.jobs) {
@@ -271,7 +270,7 @@ absl::StatusOr<int> cancel(const Given& given) {
       if (ref.step.find('+') != std::string::npos)
         return absl::InvalidArgumentError(word + " is only part of a step; specify the whole step");
       if (absl::SimpleAtoi(ref.step, &number)) {
-        steps.emplace_back(ref, number).first.all_tasks = true;  // not narrowed to the own task
+        steps.emplace_back(ref, number);
         continue;
       }
       if (!ref.step.empty() && ref.step != "batch")

@@ -42,7 +42,6 @@
 #include "slurm/commands/whole_array.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/format.h"
-#include "slurm/display/own_task.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/show.h"
 #include "slurm/stored_names.h"
@@ -169,19 +168,15 @@ int with_cluster(const std::string& call, const std::function<absl::StatusOr<int
 // ---- jobs
 
 // Finds every job, array and task of the lists, and reports the others. Returns the exit code.
-absl::StatusOr<int> find_jobs(Session& session, const Words& lists, JobList* jobs,
-                              bool whole_arrays = false) {
+absl::StatusOr<int> find_jobs(Session& session, const Words& lists, JobList* jobs) {
   std::vector<StepRef> refs;
   int code = 0;
   for (const std::string& list : lists) {
     const auto parsed = parse_jobs(list);
     if (!parsed.ok()) code = complain("Invalid job id specified for job " + list);
-    for (StepRef& one : parsed.value_or(std::vector<StepRef>())) {
-      one.all_tasks = one.all_tasks || whole_arrays;
-      refs.push_back(one);
-    }
+    for (const StepRef& one : parsed.value_or(std::vector<StepRef>())) refs.push_back(one);
   }
-  ASSIGN_OR_RETURN(NamedJobs named, resolve_refs(session, refs, IdUse::kControl));
+  ASSIGN_OR_RETURN(NamedJobs named, resolve_refs(session, refs, IdUse::kChange));
   for (const std::string& job : named.missing)
     code = complain("Invalid job id specified for job " + job);
   *jobs = std::move(named.jobs);
@@ -341,9 +336,8 @@ int update_jobs(const std::string& ids, const Settings& settings) {
                                 {"StdIn", "StdOut", "StdErr", "WorkDir", "StartTime"});
     warn_on_terminal(doubts);
     suggest_resources_on_terminal(session, *update->spec());
-    const bool throttles = (update->for_job({}).modify_mask & bit_of(JobChange::array_limit)) != 0;
     JobList jobs;
-    ASSIGN_OR_RETURN(int code, find_jobs(session, {ids}, &jobs, throttles));
+    ASSIGN_OR_RETURN(int code, find_jobs(session, {ids}, &jobs));
     ASSIGN_OR_RETURN(const UpdatePlan plan, plan_update(session, *update, jobs));
     for (const absl::Status& error : plan.errors)
       code = absl::IsFailedPrecondition(error) ? complain(std::string(error.message()))
@@ -371,7 +365,7 @@ int update_steps(const std::string& ids, const Settings& settings) {
   }
   const StepRef& ref = refs->front();
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
-    ASSIGN_OR_RETURN(cli::JobRef named, narrow_to_own_task(session, ref, IdUse::kControl));
+    cli::JobRef named = ref.job;
     ASSIGN_OR_RETURN(const auto part, find_part(session, ref));
     if (part && ref.step.empty()) return refuse_for_part(*part);
     if (part) named.id = part->job.id;
@@ -436,8 +430,7 @@ int write_script(const Words& words) {
   if (!same_name(words.empty() ? "" : words[0], "batch_script") || !ref.ok())
     return complain("usage: scontrol write batch_script JOB [FILE]");
   return with_cluster("slurm_load_job_script", [&](Session& session) -> absl::StatusOr<int> {
-    ASSIGN_OR_RETURN(const auto named, narrow_to_own_task(session, {*ref, "batch"}, IdUse::kShow));
-    ASSIGN_OR_RETURN(const auto job, cli::resolve_one(session, named));
+    ASSIGN_OR_RETURN(const auto job, cli::resolve_one(session, *ref));
     ASSIGN_OR_RETURN(const auto page,
                      session.read<client::JobPage>("", [&](xcecli_ctx_t ctx, client::JobPage* out) {
                        return client::job(ctx, job.id, out);

@@ -177,7 +177,7 @@ absl::StatusOr<bool> selects_all_tasks(cli::Session& session, const Question& qu
 }
 
 // As in Slurm, the row of an array's unstarted tasks gets the array's ID, so that passing the
-// listed IDs to scancel cancels all tasks. IDs stay unique: a listed first task keeps the ID.
+// listed IDs to scancel cancels all tasks. IDs stay unique: no listed task has the ID.
 absl::Status join_under_array_ids(cli::Session& session, const Question& question,
                                   std::vector<Job>* jobs) {
   std::map<JobId, Job*> heirs;  // by array: the largest pending row, or else the largest held one
@@ -260,7 +260,7 @@ int show(cli::Session& session, const Given& given, const Question& question) {
     if (question.date && !question.json) cli::print(date_line(facts->now_ms));
     return complain(kCall, jobs.status());
   }
-  if (!question.steps) facts->array_heirs = find_array_heirs(*jobs, question.refs);
+  if (!question.steps && !question.one_a_task) facts->array_heirs = find_array_heirs(*jobs, question.refs);
   facts->has_unique_ids = !question.json;  // columns are sorted, so the heir may not come first
   if (question.json && !question.steps)
     order_named_array(question.refs, *facts, /*last_first=*/true, &*jobs);

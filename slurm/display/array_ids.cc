@@ -12,19 +12,22 @@ std::map<JobId, JobId> find_array_heirs(const std::vector<Job>& jobs,
   for (const StepRef& ref : refs) {
     if (!ref.job.indices && ref.step.empty()) named.insert(ref.job.id);
   }
-  std::map<JobId, bool> first_has_ended;         // earlier attempts come before the latest
+  std::map<JobId, bool> lacks_id;                // earlier attempts come before the latest
   std::map<JobId, std::pair<bool, JobId>> best;  // by array: the last waiting record, or the last
+  std::map<JobId, JobId> heirs;
   for (const Job& job : jobs) {
     if (job.array_id == 0 || named.count(job.array_id) == 0) continue;
     if (job.id == job.array_id) {
-      first_has_ended[job.id] = is_ended(job.state);
-    } else if (!is_ended(job.state) && named.count(job.id) == 0) {
-      best[job.array_id] = std::max(best[job.array_id], {is_waiting(job.state), job.id});
+      lacks_id[job.id] = is_ended(job.state);
+    } else if (named.count(job.id) == 0) {
+      if (!is_ended(job.state))
+        best[job.array_id] = std::max(best[job.array_id], {is_waiting(job.state), job.id});
+      if (job.own_array_id && lacks_id.emplace(job.array_id, true).second)
+        heirs[job.array_id] = job.id;
     }
   }
-  std::map<JobId, JobId> heirs;
   for (const auto& [array, record] : best) {
-    if (first_has_ended[array]) heirs[array] = record.second;
+    if (lacks_id[array]) heirs[array] = record.second;
   }
   return heirs;
 }

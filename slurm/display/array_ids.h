@@ -1,7 +1,9 @@
-// Which record of a list has the ID of an array. Clients that ask for an array take that record's
-// state for the array's, and in XCE the ID is that of the first task. So if the answer has the
-// finished first task beside unfinished ones, one of those, the heir, is shown with that ID too.
-// Only where IDs must be unique (Facts::has_unique_ids) does the first task get the heir's. PURE.
+// Which record of a list is shown with the ID of an array. Clients that ask for an array look for a
+// record with that ID, and take its state for the array's. As in Slurm, this heir is the last waiting
+// record, or else the last unfinished one. A finished array is represented by its first task.
+//
+// In an array from before 0.8 the first task has that ID, so there is an heir only once that task has
+// ended. Where IDs must be unique (Facts::has_unique_ids), the first task gets the heir's. PURE.
 #ifndef XCE_SLURM_DISPLAY_ARRAY_IDS_H_
 #define XCE_SLURM_DISPLAY_ARRAY_IDS_H_
 

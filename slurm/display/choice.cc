@@ -149,8 +149,7 @@ absl::StatusOr<std::vector<StepRef>> parse_steps(std::string_view text) {
         return absl::InvalidArgumentError(word);
       job.resize(plus);
     }
-    ref.all_tasks = absl::EndsWith(job, "_*");
-    if (ref.all_tasks) job.resize(job.size() - 2);
+    if (absl::EndsWith(job, "_*")) job.resize(job.size() - 2);
     if (const size_t list = job.find("_["); list != job.npos) job.erase(list, 1);
     auto parsed = cli::parse_job_ref(job);
     if (!parsed.ok()) return absl::InvalidArgumentError(word);

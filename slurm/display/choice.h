@@ -45,7 +45,6 @@ std::string all_states();
 struct StepRef {
   cli::JobRef job;
   std::string step;  // "": the job with its steps
-  bool all_tasks = false;  // "17_*"
   std::optional<uint32_t> part = std::nullopt;  // of a heterogeneous job: the 1 of "17+1"
 };
 absl::StatusOr<std::vector<StepRef>> parse_steps(std::string_view text);

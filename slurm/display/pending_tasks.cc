@@ -43,8 +43,8 @@ absl::StatusOr<std::vector<std::string>> warnings_about_omitted_tasks(
     }));
     if (omitted == 0) continue;
     warnings.push_back(absl::StrCat("job ", id, " is only one task of array ", array,
-                                    ", which has ", omitted, " more pending; for all tasks, use '",
-                                    array, "_*'"));
+                                    ", which has ", omitted, " more pending; for all tasks, use ",
+                                    array));
   }
   return warnings;
 }

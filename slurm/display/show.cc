@@ -18,7 +18,6 @@
 #include "model/fit/parts.h"
 #include "model/types/packed_step.h"
 #include "slurm/display/host_rows.h"
-#include "slurm/display/own_task.h"
 #include "slurm/display/part_rows.h"
 #include "slurm/display/pending_tasks.h"
 
@@ -139,7 +138,7 @@ absl::StatusOr<NamedJobs> resolve_refs(cli::Session& session, const std::vector<
       parts.push_back(ref);
       continue;
     }
-    ASSIGN_OR_RETURN(jobs.emplace_back(), narrow_to_own_task(session, ref, use));
+    jobs.push_back(ref.job);
   }
   NamedJobs named;
   std::vector<std::string> unknown;

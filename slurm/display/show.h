@@ -14,7 +14,6 @@
 #include "model/json/json.h"
 #include "slurm/command.h"
 #include "slurm/display/choice.h"
-#include "slurm/display/own_task.h"
 #include "slurm/display/rows.h"
 
 namespace xce::slurm {
@@ -41,6 +40,8 @@ struct NamedJobs {
   std::vector<NamedPart> parts;
   std::vector<std::string> missing;
 };
+// For kChange, it prints the warnings of pending_tasks.h.
+enum class IdUse { kChange, kShow };
 absl::StatusOr<NamedJobs> resolve_refs(cli::Session& session, const std::vector<StepRef>& refs,
                                        IdUse use);
 // Says that a change cannot apply to this part alone. Returns the exit code.

@@ -119,7 +119,6 @@ absl::StatusOr<std::vector<StepRef>> parse_job_ids(Call& call, const std::string
     if (!some.ok()) return call.reject(absl::StrCat("invalid job ID: ", some.status().message()));
     for (StepRef& ref : *some) {
       count += ref.job.indices ? ref.job.indices->size() : 1;
-      ref.all_tasks = !ref.job.indices;  // whichever job this process may be running in
       refs.push_back(std::move(ref));
     }
     if (count > kMaxNamedJobs) {
@@ -163,7 +162,7 @@ absl::StatusOr<std::vector<Job>> next_job_page_with_heir(Call& call,
   // Tasks have consecutive IDs, so only the last array can continue on the next page.
   const JobId array = jobs.empty() || at.after == 0 ? 0 : jobs.back().array_id;
   const auto is_finished_first = [array](const Job& job) {
-    return job.id == array && is_ended(job.state);
+    return array != 0 && job.answers_for(array) && is_ended(job.state);
   };
   if (std::none_of(jobs.begin(), jobs.end(), is_finished_first)) return jobs;
   JobFilter filter = selection.filter;

@@ -62,7 +62,7 @@ absl::Status check_same_indices(cli::Session& session, JobId array,
   std::vector<std::string> missing;
   ASSIGN_OR_RETURN(const auto tasks, cli::resolve(session, {{array, indices}}, &missing));
   for (size_t i = 0; i < tasks.size(); ++i)
-    if (tasks[i].id != array + i ||
+    if (tasks[i].id != tasks[0].id + i || tasks[0].id > array + 1 ||
         tasks[i].text != cli::format_job_id(tasks[i].id, array, indices[i]))
       return absl::InvalidArgumentError(absl::StrCat(
           "aftercorr:", array,

@@ -470,7 +470,7 @@ absl::StatusOr<int> run_job(const Context& context, const ShownJob& shown) {
   }
   ASSIGN_OR_RETURN(const auto job, job_in_full(*session, id));
   ASSIGN_OR_RETURN(const auto now, session->now_ms());
-  if (job.array_id == job.id && !ref.indices.has_value())
+  if (job.array_id == ref.id && !ref.indices.has_value())
     return job.spec.step != nullptr && !context.json ? show_step(*session, job, now)
                                                      : show_array(context, *session, job, now);
   if (context.json) {

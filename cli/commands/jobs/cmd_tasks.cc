@@ -142,7 +142,7 @@ absl::StatusOr<int> run_with_tasks(const Context& context, const SubmitCommand& 
                               : printable(end.words)));
   };
   if (command.job) {
-    JobId inside = command.job->id;  // an array's own ID means its first task
+    JobId inside = command.job->id;  // an array's ID means its first task
     if (command.job->indices.has_value()) {
       ASSIGN_OR_RETURN(const Resolved task, resolve_one(*session, *command.job));
       inside = task.id;

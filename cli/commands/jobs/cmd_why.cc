@@ -14,17 +14,23 @@ struct WhyOptions {
   std::vector<JobRef> refs;
 };
 
-// Of an array, the first task that waits.
+// Of an array, the first task that waits, or else the first.
 absl::StatusOr<JobId> job_to_explain(Session& session, const Resolved& named) {
   JobId id = named.id;
   if (!named.array) return id;
   JobFilter filter;
   filter.array_id = named.id;
-  filter.states = 1U << static_cast<int>(JobState::kPending);
-  RETURN_IF_ERROR(session.all_jobs(filter, [&id](const Job& task) {
-    id = task.id;
-    return false;
-  }));
+  filter.limit = 1;
+  bool found = false;
+  for (const uint32_t states : {1U << static_cast<int>(JobState::kPending), 0U}) {
+    filter.states = states;
+    RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& task) {
+      id = task.id;
+      found = true;
+      return false;
+    }));
+    if (found) break;
+  }
   return id;
 }
 

@@ -17,11 +17,12 @@ namespace {
 
 using Request = wire::Request::Builder;
 
-// 12,000 tasks of one array, all ended, each a record of its own, since every second one was held:
-// the first 2,000 have departed. Then job 12001, pending.
+// 12,000 tasks of array 1, all ended, each a record of its own, since every second one was held:
+// the first 2,000 have departed. Then job 12002, pending.
 class HistoryReads : public ::testing::Test {
  protected:
   static constexpr uint64_t kTasks = 12000, kDeparted = 2000;
+  static constexpr uint64_t kLastTask = kTasks + 1, kLastDeparted = kDeparted + 1;
   HistoryReads() : client_(harness_.port()) {
     EXPECT_EQ(client_.hello(Role::kUser), 0);
     TestClient root(harness_.port());
@@ -38,7 +39,7 @@ class HistoryReads : public ::testing::Test {
       auto array = spec.initArray(kTasks);
       for (unsigned i = 0; i < kTasks; ++i) array.set(i, i);
     });
-    for (uint64_t first = 1; first < kTasks; first += 2000) {
+    for (uint64_t first = 2; first < kLastTask; first += 2000) {
       write([first](Request r) {
         auto control = r.initOp().initJobCtrl();
         control.setAction(wire::JobAction::HOLD);
@@ -59,8 +60,8 @@ class HistoryReads : public ::testing::Test {
     });
     harness_.on_loop([this] {
       EXPECT_EQ(harness_.archive().jobs.size(), kDeparted);
-      EXPECT_EQ(harness_.state().job(kDeparted), nullptr);
-      EXPECT_NE(harness_.state().job(kDeparted + 1), nullptr);
+      EXPECT_EQ(harness_.state().job(kLastDeparted), nullptr);
+      EXPECT_NE(harness_.state().job(kLastDeparted + 1), nullptr);
     });
   }
   void write(const std::function<void(Request)>& fill) {
@@ -105,11 +106,11 @@ TEST_F(HistoryReads, EverythingThatEndedInOrderWithoutGaps) {
   size_t pages = 0;
   EXPECT_EQ(all(
                 true, [](auto) {}, &pages),
-            range(1, kTasks));
+            range(2, kLastTask));
   EXPECT_LE(pages, 14u);
   auto down = all(true, [](auto filter) { filter.setDescending(true); });
   std::reverse(down.begin(), down.end());
-  EXPECT_EQ(down, range(1, kTasks));
+  EXPECT_EQ(down, range(2, kLastTask));
 }
 
 TEST_F(HistoryReads, SmallPagesAcrossTheBorder) {
@@ -124,7 +125,7 @@ TEST_F(HistoryReads, SmallPagesAcrossTheBorder) {
 }
 
 TEST_F(HistoryReads, HistoryIsOfEndedJobsOnly) {
-  EXPECT_EQ(all(true, [](auto filter) { filter.initIds(1).set(0, kTasks + 1); }), range(1, 0));
+  EXPECT_EQ(all(true, [](auto filter) { filter.initIds(1).set(0, kLastTask + 1); }), range(1, 0));
   EXPECT_EQ(all(true, [](auto filter) { filter.setStates(1u << 0); }), range(1, 0));
 }
 
@@ -132,13 +133,13 @@ TEST_F(HistoryReads, AListOfIdsOrOfAnArrayHasThoseThatDeparted) {
   EXPECT_EQ(all(false,
                 [](auto filter) {
                   auto ids = filter.initIds(4);
-                  ids.set(0, 1);
-                  ids.set(1, kDeparted + 1);
-                  ids.set(2, kTasks + 1);
+                  ids.set(0, 2);
+                  ids.set(1, kLastDeparted + 1);
+                  ids.set(2, kLastTask + 1);
                   ids.set(3, 99999999);
                 }),
-            (std::vector<uint64_t>{1, kDeparted + 1, kTasks + 1}));
-  EXPECT_EQ(all(false, [](auto filter) { filter.setArrayId(1); }), range(1, kTasks));
+            (std::vector<uint64_t>{2, kLastDeparted + 1, kLastTask + 1}));
+  EXPECT_EQ(all(false, [](auto filter) { filter.setArrayId(1); }), range(2, kLastTask));
   size_t questions = harness_.archive().questions;
   EXPECT_EQ(all(false,
                 [](auto filter) {
@@ -146,8 +147,8 @@ TEST_F(HistoryReads, AListOfIdsOrOfAnArrayHasThoseThatDeparted) {
                   filter.setStates(1u << 0);  // of those that wait
                 }),
             range(1, 0));
-  EXPECT_EQ(all(false, [](auto filter) { filter.initIds(1).set(0, kTasks + 1); }),
-            range(kTasks + 1, kTasks + 1));
+  EXPECT_EQ(all(false, [](auto filter) { filter.initIds(1).set(0, kLastTask + 1); }),
+            range(kLastTask + 1, kLastTask + 1));
   EXPECT_EQ(harness_.archive().questions, questions);  // the state knew
 }
 
@@ -164,7 +165,7 @@ TEST_F(HistoryReads, JobInfoOfOneThatDeparted) {
   answer = bob.call([](Request r) { r.initOp().setJobInfo(7); });
   EXPECT_EQ(answer->reply().getBody().getJobs().getJobs()[0].getSpec().getArgs().size(), 0u);
   const size_t questions = harness_.archive().questions;
-  answer = client_.call([](Request r) { r.initOp().setJobInfo(kTasks + 2); });
+  answer = client_.call([](Request r) { r.initOp().setJobInfo(kLastTask + 2); });
   EXPECT_EQ(answer->reply().getStatus(), E_XCE_NOENT);
   EXPECT_EQ(harness_.archive().questions, questions);
   harness_.on_loop([this] { harness_.archive().jobs.erase(7); });
@@ -173,19 +174,38 @@ TEST_F(HistoryReads, JobInfoOfOneThatDeparted) {
   EXPECT_EQ(std::string(answer->reply().getMessage().cStr()), "job 7 is no longer in the history");
 }
 
+TEST_F(HistoryReads, TheIdOfAnArrayReadsItsFirstTask) {
+  write([](Request r) {
+    auto spec = r.initOp().initJobSubmit();
+    spec.setCpus(1);
+    spec.initArgs(1).set(0, "true");
+    spec.initArray(2).set(1, 5);
+  });
+  for (const uint64_t array : {uint64_t{1}, kLastTask + 2}) {  // archived, and waiting
+    EXPECT_EQ(all(false, [array](auto filter) { filter.initIds(1).set(0, array); }),
+              range(array + 1, array + 1));
+    const auto answer = client_.call([array](Request r) { r.initOp().setJobInfo(array); });
+    ASSERT_EQ(answer->reply().getStatus(), 0);
+    const auto jobs = answer->reply().getBody().getJobs().getJobs();
+    ASSERT_EQ(jobs.size(), 1u);
+    EXPECT_EQ(jobs[0].getId(), array + 1);
+    EXPECT_EQ(jobs[0].getArrayId(), array);
+  }
+}
+
 // A job that departs between the two halves of an answer is in it, once.
 TEST_F(HistoryReads, ADepartureInBetween) {
   harness_.on_loop([this] { harness_.archive().automatic = false; });
   const uint64_t seq = client_.send([](Request r) {
     auto filter = r.initOp().initJobHist();
-    filter.setAfterId(kDeparted - 2);
+    filter.setAfterId(kLastDeparted - 2);
     filter.setLimit(4);
   });
   ASSERT_TRUE(harness_.eventually([this] { return harness_.archive().waiting() == 1; }));
   write([](Request r) {  // one more ends: the oldest departs
     auto control = r.initOp().initJobCtrl();
     control.setAction(wire::JobAction::KILL);
-    control.initIds(1).set(0, kTasks + 1);
+    control.initIds(1).set(0, kLastTask + 1);
   });
   harness_.on_loop([this] {
     EXPECT_EQ(harness_.archive().jobs.size(), kDeparted + 1);
@@ -195,7 +215,7 @@ TEST_F(HistoryReads, ADepartureInBetween) {
   ASSERT_NE(answer, nullptr);
   std::vector<uint64_t> ids;
   for (const auto job : answer->reply().getBody().getJobs().getJobs()) ids.push_back(job.getId());
-  EXPECT_EQ(ids, range(kDeparted - 1, kDeparted + 2));
+  EXPECT_EQ(ids, range(kLastDeparted - 1, kLastDeparted + 2));
   EXPECT_EQ(answer->reply().getIndex(), 11u);  // it is of when it was asked
 }
 
@@ -204,7 +224,7 @@ TEST_F(HistoryReads, OtherRequestsDoNotWaitForTheDisk) {
   const uint64_t seq = client_.send([](Request r) { r.initOp().setJobInfo(7); });
   ASSERT_TRUE(harness_.eventually([this] { return harness_.archive().waiting() == 1; }));
   harness_.on_loop([this] { EXPECT_FALSE(harness_.service().idle()); });
-  EXPECT_EQ(all(false, [](auto filter) { filter.initIds(1).set(0, kTasks + 1); }).size(), 1u);
+  EXPECT_EQ(all(false, [](auto filter) { filter.initIds(1).set(0, kLastTask + 1); }).size(), 1u);
   harness_.on_loop([this] { harness_.archive().answer(); });
   ASSERT_NE(client_.reply(seq), nullptr);
 }

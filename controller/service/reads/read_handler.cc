@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "controller/service/array_ids.h"
 #include "controller/service/reads/access_reads.h"
 #include "controller/service/reads/ledger_read.h"
 #include "controller/service/reads/site_reads.h"
@@ -80,10 +81,12 @@ void ReadHandler::answer_with_archive(const Request& request, StateRows rows) {
 }
 
 void ReadHandler::answer_output(const Request& request) {
-  const JobId id = std::get<OutputRequest>(request.what).job;
-  const auto ask_worker = [this](const Request& asked, const Job& job) {
+  const JobId id = job_meant(*state_, std::get<OutputRequest>(request.what).job);
+  const auto ask_worker = [this](Request asked, const Job& job) {
     if (!VisibleState(*state_, *asked.who).sees(job))
       return replies_->fail(asked, code::kHiddenJobDenied(std::get<OutputRequest>(asked.what).job));
+    if (JobId& named = std::get<OutputRequest>(asked.what).job; named == job.array_id)
+      named = job.first_task_id();
     daemons_->ask_worker(asked, job);
   };
   if (const Job* job = state_->job(id)) return ask_worker(request, *job);
@@ -92,11 +95,11 @@ void ReadHandler::answer_output(const Request& request) {
     return;
   }
   history::Query query;
-  query.filter.ids = {id};
+  query.filter.ids = with_first_tasks(*state_, {id});
   const auto found = [this, request, id, ask_worker](absl::StatusOr<history::Page> page) {
     if (!page.ok())
       replies_->fail(request, code::kHistoryReadFailed(page.status().message()));
-    else if (page->jobs.empty())
+    else if (page->jobs.empty() || !page->jobs[0].answers_for(id))
       replies_->fail(request, code::kJobNotInHistory(id));
     else
       ask_worker(request, page->jobs[0]);

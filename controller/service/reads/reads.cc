@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "controller/service/array_ids.h"
 #include "common/base/utf8.h"
 #include "controller/push/job_digest.h"
 #include "controller/service/access/rights.h"
@@ -80,7 +81,8 @@ void shorten_wide_jobs(const VisibleState& state, std::vector<Job>* jobs) {
   }
 }
 
-void answer_jobs(const VisibleState& state, const JobFilter& filter, Answer* answer) {
+void answer_jobs(const VisibleState& state, JobFilter filter, Answer* answer) {
+  for (JobId& id : filter.ids) id = state.job_meant(id);
   const Identity& who = state.who();
   const auto found = state.jobs(filter, kMaxRows);
   std::vector<Job> rows = rows_of(found);
@@ -111,7 +113,7 @@ std::optional<JobFilter> wanted_of(const VisibleState& state, const Request& req
     return filter.array_id != 0 && filter.array_id < state.next_job() ? std::make_optional(filter)
                                                                       : std::nullopt;
   const bool gone = std::any_of(filter.ids.begin(), filter.ids.end(),
-                                [&](JobId id) { return state.has_left(id); });
+                                [&](JobId id) { return state.has_left(state.job_meant(id)); });
   return gone ? std::make_optional(std::move(filter)) : std::nullopt;
 }
 
@@ -209,6 +211,8 @@ std::optional<StateRows> rows_of_state(const VisibleState& state, const Request&
   std::optional<JobFilter> filter = wanted_of(state, request);
   if (!filter) return std::nullopt;
   StateRows half;
+  half.asked_ids = filter->ids;
+  filter->ids = state.with_first_tasks(std::move(filter->ids));
   half.query.filter = state.narrowed(*std::move(filter));
   half.query.max_jobs =
       half.query.filter.limit == 0 ? kMaxRows : std::min<size_t>(half.query.filter.limit, kMaxRows);
@@ -235,8 +239,9 @@ void merge_history(StateRows half, history::Page page, const Request& request, A
   const auto last = std::unique(jobs.begin(), jobs.end(), [](const Job& a, const Job& b) {
     return a.stands_for(b.id) || b.stands_for(a.id);
   });
-  const auto twice = static_cast<uint64_t>(jobs.end() - last);
+  auto surplus = static_cast<uint64_t>(jobs.end() - last);
   jobs.erase(last, jobs.end());
+  if (!half.asked_ids.empty()) surplus += drop_unasked(std::move(half.asked_ids), &jobs);
   // The page ends where one of the halves does: of ids beyond it, that half has not told.
   JobId end = half.next_after_id;
   if (page.next_after_id != 0 &&
@@ -252,7 +257,7 @@ void merge_history(StateRows half, history::Page page, const Request& request, A
     answer->refuse(code::kJobNotInHistory(filter.ids[0]));
     return;
   }
-  answer_page(std::move(jobs), filter.full || info, end, half.total + page.jobs.size() - twice,
+  answer_page(std::move(jobs), filter.full || info, end, half.total + page.jobs.size() - surplus,
               *request.who, answer);
 }
 
@@ -261,7 +266,7 @@ void answer_read(const VisibleState& state, const Request& request, Answer* answ
   switch (request.ask) {
     case OpCode::kJobList: answer_jobs(state, std::get<JobFilter>(request.what), answer); break;
     case OpCode::kJobHist: answer_jobs(state, *wanted_of(state, request), answer); break;
-    case OpCode::kJobInfo: answer_job(state, std::get<uint64_t>(request.what), answer); break;
+    case OpCode::kJobInfo: answer_job(state, state.job_meant(std::get<uint64_t>(request.what)), answer); break;
     case OpCode::kWorkerList:
       answer_visited<Host>([&](const auto& visit) { state.visit_hosts(after, visit); }, answer);
       break;

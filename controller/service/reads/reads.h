@@ -17,6 +17,7 @@ namespace xce::service {
 
 // What the state has to say to a read of jobs that may have departed from it.
 struct StateRows {
+  std::vector<JobId> asked_ids;  // the query may have more (array_ids.h)
   history::Query query;  // for the rest
   std::vector<Job> jobs;
   JobId next_after_id = 0;

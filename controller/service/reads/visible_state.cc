@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "controller/service/access/caller_roles.h"
+#include "controller/service/array_ids.h"
 #include "model/access/privacy.h"
 
 namespace xce::service {
@@ -40,6 +41,12 @@ bool VisibleState::sees(const Job& job) const {
 const Job* VisibleState::job(JobId id) const {
   const Job* const found = state_.job(id);
   return found != nullptr && sees(*found) ? found : nullptr;
+}
+
+JobId VisibleState::job_meant(JobId id) const { return service::job_meant(state_, id); }
+
+std::vector<JobId> VisibleState::with_first_tasks(std::vector<JobId> ids) const {
+  return service::with_first_tasks(state_, std::move(ids));
 }
 
 bool VisibleState::has_left(JobId id) const {

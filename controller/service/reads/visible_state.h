@@ -36,7 +36,10 @@ class VisibleState {
   // Without what is hidden from the caller. Jobs keep their private fields; see may_see().
   bool sees(const Job& job) const;
   const Job* job(JobId id) const;  // null if it is hidden or not in the state
-  bool has_left(JobId id) const;   // whether only the archive can have this job
+  // See controller/service/array_ids.h. They reveal nothing that a read of the result would not.
+  JobId job_meant(JobId id) const;
+  std::vector<JobId> with_first_tasks(std::vector<JobId> ids) const;
+  bool has_left(JobId id) const;  // whether only the archive can have this job
   // The filter for the archive. Most users see only their own jobs, which have an index there.
   JobFilter narrowed(JobFilter filter) const;
   state::JobPage jobs(JobFilter filter, size_t max_rows) const;

@@ -23,12 +23,13 @@ uint64_t records_of(const state::State& state, const JobControl& control) {
   std::set<JobId> arrays;
   for (const JobId id : control.ids) {
     const Job* job = state.job(id);
-    if (job == nullptr || job->array_id == 0) {
+    const JobId array = job != nullptr ? job->array_id : id;
+    if (array == 0) {
       ++records;
-    } else if (arrays.insert(job->array_id).second) {
+    } else if (arrays.insert(array).second) {
       JobFilter filter;
-      filter.array_id = job->array_id;
-      records += state.jobs(filter, 1).total;
+      filter.array_id = array;
+      records += std::max<uint64_t>(1, state.jobs(filter, 1).total);
     }
   }
   return records;

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/supported_releases.h"
 #include "controller/service/access/rights.h"
+#include "controller/service/array_ids.h"
 #include "controller/service/release_0_1.h"
 #include "controller/service/time/state_time.h"
 #include "controller/service/writes/cluster_identity.h"
@@ -119,6 +120,7 @@ WriteHandler::WriteHandler(const ServiceOptions* options, const state::State* st
 // ---- requests -----------------------------------------------------------------------------------
 
 void WriteHandler::add(Request request) {
+  name_first_tasks(*state_, &std::get<Op>(request.what));
   if (!check_request(request) || !pass_filter(request)) return;
   if (std::string user = user_with_unknown_groups(request); !user.empty()) {
     replies_->post(LookUpGroups{std::move(user), std::move(request)});
@@ -151,7 +153,13 @@ void WriteHandler::add(Request request) {
     for (InstanceChange& change : control->items)
       if (change.action == InstanceAction::kStray) change.host.clear();
   }
-  if (auto* spec = std::get_if<JobSpec>(&command.op)) set_owner(*request.who, spec);
+  if (auto* spec = std::get_if<JobSpec>(&command.op)) {
+    set_owner(*request.who, spec);
+    // Clients and schedulers of the previous release take an array's ID for its first task's.
+    command.own_array_id = !spec->array.empty() && state_->version() >= state::kVersion08 &&
+                           (request.release == 0 || request.release >= state::kVersion08) &&
+                           connections_->oldest_scheduler() == nullptr;
+  }
   if (request.filter) {
     command.filter_rejected = request.filter->rejected;
     command.filter_message = std::move(request.filter->message);

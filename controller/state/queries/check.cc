@@ -51,7 +51,7 @@ void check_tasks(const Job& job, Faults& faults) {
       "job ", job.id, " stands for ", job.tasks, " tasks and has ", indices.size(),
       " indices from place ", job.indices_at);
   if (job.tasks == 1) return;
-  faults.unless(job.array_id != 0 && job.array_id <= job.id, "job ", job.id,
+  faults.unless(job.array_id != 0 && job.first_task_id() <= job.id, "job ", job.id,
                 " stands for tasks of no array");
   faults.unless(job.array_index == indices.at(job.indices_at), "job ", job.id, " has index ",
                 job.array_index, ", not its first task's");

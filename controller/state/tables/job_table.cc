@@ -312,6 +312,7 @@ Job& JobTable::append(Job&& job) {
 }
 
 Job& JobTable::add(Job&& job) {
+  if (job.own_array_id) ++next_id_;
   job.id = next_id_;
   next_id_ += job.tasks + fit::reserved_ids(job.spec);
   return append(std::move(job));

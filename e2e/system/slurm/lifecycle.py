@@ -368,13 +368,14 @@ def only_the_failed_dependency_is_marked(folder: pathlib.Path) -> None:
 
 @case
 def first_task_tells_its_id_from_the_arrays(folder: pathlib.Path) -> None:
-    (folder / "stop").write_text("scancel $SLURM_JOB_ID$1\n")
+    (folder / "stop").write_text("scancel $SLURM_JOB_ID\n")
     for command, states in (
         ("scancel $SLURM_JOB_ID", "CA CD"),
         ("scancel $SLURM_ARRAY_JOB_ID", "CA CA"),
         ("scontrol requeuehold $SLURM_JOB_ID", "CD PD"),
         ("sh stop", "CA CD"),
-        ('sh stop "_*"', "CA CA"),
+        ("scancel ${SLURM_ARRAY_JOB_ID}_1", "CA CD"),
+        ("false && scancel $SLURM_ARRAY_JOB_ID; sh stop", "CA CD"),
     ):
         script = f"[ $SLURM_ARRAY_TASK_ID = 2 ] && exit; {command}; sleep 100"
         job = checks.submit(folder, f"-a 1-2%1 --wrap '{script}'")

@@ -237,7 +237,7 @@ typedef struct {
 
 typedef struct {
   uint64_t id;
-  uint64_t array_id; /* id of the array's first task; 0: no array */
+  uint64_t array_id; /* ID of the array; 0: no array */
   uint32_t array_index;
   xce_job_spec_t spec; /* script, args and env only with xcecli_jobinfo or `full` */
   xce_job_state_t state;

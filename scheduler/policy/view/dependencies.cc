@@ -175,7 +175,8 @@ void EndedJobs::trim() {
     if (it == entries_.end()) continue;
     it->second.in_ring = false;
     auto target = targets_.lower_bound(id);
-    const bool referred = (target != targets_.end() && target->first - id < it->second.tasks) ||
+    const bool begins_awaited_array = it->second.fate.array_id == id - 1 && targets_.count(id - 1);
+    const bool referred = (target != targets_.end() && target->first - id < it->second.tasks) || begins_awaited_array ||
                           followers_.count(id) + followers_.count(it->second.fate.array_id) > 0;
     if (!referred) entries_.erase(it);
   }
@@ -197,6 +198,7 @@ void EndedJobs::unrefer(const Waits& waits) {
     targets_.erase(it);
     // Kept a little longer: somebody else may soon wait for it, too.
     let_go(place_of(entries_, id));
+    if (const auto first = entries_.find(id + 1); first != entries_.end() && first->second.fate.array_id == id) let_go(first);
   }
   for (const JobId array_id : waits.partners()) {
     auto array = followers_.find(array_id);
@@ -204,7 +206,7 @@ void EndedJobs::unrefer(const Waits& waits) {
     array->second.erase(waits.number());
     if (!array->second.empty()) continue;
     followers_.erase(array);
-    auto entry = entries_.find(array_id);
+    auto entry = entries_.lower_bound(array_id);
     do let_go(entry);
     while (entry != entries_.end() && ++entry != entries_.end() &&
            (entry->second.fate.array_id == array_id || !entry->second.fate.known));

@@ -24,7 +24,7 @@ struct JobFate {
   bool started = false;                 // at least once
   bool unasked = false;                 // the controllers are yet to be asked
   JobState state = JobState::kPending;  // its end
-  JobId array_id = 0;                // of its array; equal to its id: it stands for the whole array
+  JobId array_id = 0;                // of its array
   int64_t start_ms = 0, end_ms = 0;  // 0: not yet, or not known
   friend bool operator==(const JobFate& a, const JobFate& b) {
     return std::tie(a.known, a.alive, a.started, a.unasked, a.state, a.array_id) ==
@@ -42,13 +42,14 @@ int64_t due_ms(const Dependency& dependency, const JobFate& fate);
 CodedText dependency_words(const Dependency& dependency, DependencyVerdict verdict,
                            const JobFate& fate);
 
-// What is known of an array as a whole, beyond its tasks that are alive. A dependency on the id of
-// its first task means all of them: it has started when all have, ended when all have, and
+// What is known of an array as a whole, beyond its tasks that are alive. A dependency on its ID
+// means all of them: it has started when all have, ended when all have, and
 // succeeded when all did.
 struct ArrayFate {
   uint32_t alive = 0, unstarted = 0;      // tasks; those that never started are alive, too
   JobState worst = JobState::kCompleted;  // the end of a task that did not complete
   int64_t start_ms = 0, end_ms = 0;       // the latest that were heard of
+  bool own_id = false;                    // Job::own_array_id
   bool asked = false;                     // since when no end has been forgotten
   bool whole = false;  // also what ended before this scheduler came is in `worst`
 };

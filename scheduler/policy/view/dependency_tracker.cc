@@ -18,6 +18,11 @@ bool same(const std::vector<Dependency>& a, const std::vector<Dependency>& b) {
 
 }  // namespace
 
+JobId DependencyTracker::first_task(JobId id) const {
+  const auto array = arrays_.find(id);
+  return array != arrays_.end() && array->second.own_id ? id + 1 : id;
+}
+
 JobFate DependencyTracker::fate_of_task(JobId id) const {
   JobFate fate;
   if (const JobRecord* record = find(id)) {
@@ -35,7 +40,7 @@ JobFate DependencyTracker::fate_of_task(JobId id) const {
 
 // Of the array, if it is the id of one.
 JobFate DependencyTracker::fate_of(JobId id) const {
-  JobFate fate = fate_of_task(id);
+  JobFate fate = fate_of_task(first_task(id));
   if (fate.array_id != id) return fate;
   auto array = arrays_.find(id);
   if (array != arrays_.end() && array->second.whole) return fate_of_array(id, array->second);
@@ -100,7 +105,7 @@ void DependencyTracker::wait_for(JobRecord* record, std::vector<Dependency> depe
     Target* target = ended_.refer(record->waits.get(), place);
     if (target->waits.size() == 1) {
       target->fate = fate_of(dependency.job);
-      target->task_fate = fate_of_task(dependency.job);
+      target->task_fate = fate_of_task(first_task(dependency.job));
     }
     if (target->fate.unasked) unasked_.insert(dependency.job);
     record->waits->set(place, judge(dependency, target->fate_for(dependency)));
@@ -136,14 +141,14 @@ void DependencyTracker::fates_changed(JobId first, JobId end) {
   partners_changed(first, end);
 }
 
-// Those who wait for this job, or for the array of which it is the first, are judged anew if that
+// Those who wait for this job, or for the array with this ID, are judged anew if that
 // can matter to them.
 void DependencyTracker::fate_changed(JobId id) {
   auto it = ended_.targets().find(id);
   if (it == ended_.targets().end()) return;
   ++steps_;
   Target& target = it->second;
-  const JobFate fate = fate_of(id), task_fate = fate_of_task(id);
+  const JobFate fate = fate_of(id), task_fate = fate_of_task(first_task(id));
   if (fate == target.fate && task_fate == target.task_fate) return;
   target.fate = fate;
   target.task_fate = task_fate;
@@ -188,7 +193,7 @@ DependencyVerdict DependencyTracker::correspond(const JobRecord& record, JobId t
   DependencyVerdict verdict = DependencyVerdict::kMet;
   if (!record.waits) return verdict;
   for (const JobId array_id : record.waits->partners()) {
-    const JobId id = array_id + (record.array_id == 0 ? 0 : task - record.array_id);
+    const JobId id = first_task(array_id) + (record.array_id == 0 ? 0 : task - first_task(record.array_id));
     JobFate of = fate_of_task(id);
     if (of.known && id != array_id && of.array_id != array_id) of = JobFate{};  // it is shorter
     const Dependency partner{DependencyKind::kAfterCorr, id};
@@ -210,8 +215,9 @@ void DependencyTracker::partners_changed(JobId first, JobId end) {
   --array;  // arrays do not overlap
   for (const auto& [number, waits] : array->second) {
     const JobRecord& one = jobs_.at(*waits->records.begin());
-    const JobId own = one.array_id == 0 ? one.id : one.array_id;
-    split_by_partners(own + (first - array->first), own + (end - array->first));
+    const JobId own = one.array_id == 0 ? one.id : first_task(one.array_id);
+    const JobId partner = std::min(first, first_task(array->first));
+    split_by_partners(own + (first - partner), own + (end - partner));
   }
 }
 
@@ -228,7 +234,7 @@ void DependencyTracker::split_by_partners(JobId first, JobId end) {
     if (record.waits && !record.waits->partners().empty()) {
       ++steps_;
       for (const JobId array_id : record.waits->partners()) {
-        const JobId id = array_id + (record.array_id == 0 ? 0 : first - record.array_id);
+        const JobId id = first_task(array_id) + (record.array_id == 0 ? 0 : first - first_task(record.array_id));
         next = first + (ended_.next_edge(id, next_edge(jobs_, id, id + (next - first))) - id);
       }
       Dependency which;
@@ -284,7 +290,8 @@ void DependencyTracker::ask_for_ends_again(JobId array_id) {
 void DependencyTracker::sweep_arrays() {
   if (arrays_.size() < sweep_at_) return;
   for (auto it = arrays_.begin(); it != arrays_.end();) {
-    const bool over = it->second.alive == 0 && ended_.targets().count(it->first) == 0;
+    const bool over = it->second.alive == 0 && ended_.targets().count(it->first) == 0 &&
+ ended_.followers().count(it->first) == 0;
     it = over ? arrays_.erase(it) : std::next(it);
   }
   sweep_at_ = std::max<size_t>(2 * arrays_.size(), 4096);

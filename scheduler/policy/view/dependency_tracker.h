@@ -44,6 +44,9 @@ class DependencyTracker {
   void lose_tasks(JobId array_id) {
     if (array_id != 0) arrays_[array_id].whole = false;
   }
+  void note_own_id(JobId array_id) { arrays_[array_id].own_id = true; }
+  // The first task of the array with this ID, or else the job with it.
+  JobId first_task(JobId id) const;
   void fates_changed(JobId first, JobId end);
   void fate_changed(JobId id);
   void set_retaking(bool retaking) {
@@ -52,8 +55,8 @@ class DependencyTracker {
   }
 
   // Jobs that waiting jobs depend on and of which nothing is known. Each is returned once: ask for
-  // them, then put each or mark it as unknown, or call ask_again() if the request failed. For the
-  // first job of an array, put a task that ended without completing, if there is one, and then call
+  // them, then put each or mark it as unknown, or call ask_again() if the request failed. For an
+  // array, put a task that ended without completing, if there is one, and then call
   // set_array_told().
   std::vector<JobId> take_unasked();
   void set_array_told(JobId array_id);

@@ -53,6 +53,7 @@ void JobTable::each_older(JobId first, JobId end,
 void JobTable::put_job(const Job& job) {
   const JobId end = job.id + std::max<uint32_t>(job.tasks, 1);
   last_id_ = std::max(last_id_, end - 1);
+  if (job.own_array_id) tracker_.note_own_id(job.array_id);
   if (!is_ended(job.state)) {
     each_older(
         job.id, end,
@@ -96,7 +97,9 @@ void JobTable::remove_jobs(JobId first, uint32_t tasks, Index revision) {
 }
 
 void JobTable::set_unknown(JobId id) {
-  if (!tracker_.knows(id)) put_ended(id, id + 1, JobFate{}, 0);
+  const JobId job = tracker_.first_task(id);
+  if (!tracker_.knows(job)) put_ended(job, job + 1, JobFate{}, 0);
+  if (job != id) tracker_.fate_changed(id);
 }
 
 // Makes one record of the ids from `first` on, which replaces what was known of them.

@@ -257,7 +257,7 @@ void complete_job(const Tables& tables, int64_t now_ms, Job& job) {
 }
 
 // job: nothing but its spec is set.
-Result add_jobs(ApplyContext& context, const Identity& who, Job&& job) {
+Result add_jobs(ApplyContext& context, const Command& command, Job&& job) {
   JobSpec& spec = job.spec;
   const std::vector<uint32_t> indices = spec.array.get();
   spec.array.clear();
@@ -271,6 +271,7 @@ Result add_jobs(ApplyContext& context, const Identity& who, Job&& job) {
   job.eligible_ms = spec.hold || has_dependencies ? 0 : context.now_ms;
   if (!indices.empty()) {
     job.array_id = context.tables.jobs.next_id();
+    job.own_array_id = command.own_array_id;
     job.array_index = indices[0];
   }
   if (!context.tables.follows(rule::kArrayRecords))
@@ -281,14 +282,14 @@ Result add_jobs(ApplyContext& context, const Identity& who, Job&& job) {
   }
   if (Result r = check_size(job); r.status) return r;
   const JobUse::Use more{1, context.tables.jobs.live().weight(job)};
-  if (Result r = check_limits(context.tables, who, job.spec.user, more); r.status) return r;
+  if (Result r = check_limits(context.tables, command.who, job.spec.user, more); r.status) return r;
   job.spec.body = context.tables.interner.share(std::move(job.spec.body));
   Job& added = context.tables.jobs.add(std::move(job));
   context.touch(added);
-  context.tables.keys.add(added.spec, added.id, added.tasks);
   Result result;
-  result.job = added.id;
+  result.job = added.array_id != 0 ? added.array_id : added.id;
   result.count = added.tasks;
+  context.tables.keys.add(added.spec, result.job, result.count);
   return result;
 }
 
@@ -357,7 +358,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
   CodedText warning = tables.follows(rule::kFitWarnings) ? fit_warning(tables, spec) : CodedText();
   if (warning.empty()) warning = admitted.message;
   if (warning.empty()) warning = doubtful_request_warning(tables, spec);
-  Result added = add_jobs(context, command.who, std::move(record));
+  Result added = add_jobs(context, command, std::move(record));
   if (added.status == 0 && !warning.empty()) added.message = warning;
   return added;
 }

@@ -184,7 +184,8 @@ void LogObserver::accepted(const Command& command, const Result& result) {
   const Op& op = command.op;
   const bool by_user = command.who.role == Role::kUser;
   if (const auto* const spec = std::get_if<JobSpec>(&op); spec != nullptr && !spec->step) {
-    for (JobId id = result.job; id < result.job + result.count; ++id) {
+    const JobId first = result.job + (command.own_array_id ? 1 : 0);
+    for (JobId id = first; id < first + result.count; ++id) {
       scene_.history.jobs[id].user_hold = spec->hold;
       scene_.history.jobs[id].touched_by_admin = command.who.user == kAdministrator;
       if (command.who.user != kAdministrator) changes_.admitted[id] = {true, true, true};

@@ -128,7 +128,8 @@ class EntryCheck {
       if (user.empty() || user == command.who.user) return SiteRole::kUser;
     }
     const auto* const spec = std::get_if<JobSpec>(&op);
-    const Job* const job = spec == nullptr ? nullptr : scene_.state.job(result.job);
+    const JobId first = result.job + (command.own_array_id ? 1 : 0);
+    const Job* const job = spec == nullptr ? nullptr : scene_.state.job(first);
     if (job == nullptr || job->spec.user != command.who.user) return SiteRole::kAdministrator;
     return spec->priority > 0 ? SiteRole::kOperator : SiteRole::kUser;
   }

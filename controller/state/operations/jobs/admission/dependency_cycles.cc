@@ -23,9 +23,12 @@ bool waits_for_itself(const Tables& tables, const JobSpec& spec, const Job& job,
       // Which task this means depends on the index of the waiting one.
       if (dependency.kind == DependencyKind::kAfterCorr && &waiting != &spec) continue;
       if (id == job.array_id && !dependency.one_task) return true;
-      if (id >= first && id - first < count) return true;
+      const JobId task = id == job.array_id ? job.first_task_id() : id;
+      if (task >= first && task - first < count) return true;
       if (dependency.kind == DependencyKind::kAfterCorr) continue;
-      const Job* const other = tables.jobs.find(id);
+      const Job* other = tables.jobs.find(id);
+      if (const IdSet& tasks = tables.jobs.of_array(id); other == nullptr && !tasks.empty())
+        other = tables.jobs.find(*tasks.begin());
       if (other != nullptr && is_waiting(other->state) && !other->spec.step &&
           seen.insert(other->id).second)
         open.push_back(&other->spec);
