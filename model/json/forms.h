@@ -97,6 +97,7 @@ inline const char* name_of(PolicyKind value) { return schema_name(value); }
 inline const char* name_of(SiteRole value) { return schema_name(value); }
 inline const char* name_of(TokenState value) { return schema_name(value); }
 inline const char* name_of(TokenAction value) { return schema_name(value); }
+inline const char* name_of(DeletedPart value) { return schema_name(value); }
 
 // ---- the fields of a struct ---------------------------------------------------------------------
 
