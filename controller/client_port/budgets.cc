@@ -27,6 +27,13 @@ CodedText Budgets::too_many_connections(const Identity& who, size_t most) const 
   return code::kUserConnectionLimit(who.user, found->second.connections, limit);
 }
 
+bool Budgets::is_crowded(const Identity& who, size_t most) const {
+  const uint64_t limit = limits_of(who).connections;
+  const auto found = users_.find(who.user);
+  return limit != 0 && found != users_.end() &&
+         found->second.connections > std::min<uint64_t>(limit, most) / 2;
+}
+
 CodedText Budgets::too_many_requests(const Identity& who, uint64_t now_ms) {
   const uint64_t most = limits_of(who).requests_per_s;
   if (most == 0) return {};

@@ -23,6 +23,8 @@ class Budgets {
   // most: of this controller's few places, whatever the limits say.
   CodedText too_many_connections(const Identity& who, size_t most) const;
   CodedText too_many_requests(const Identity& who, uint64_t now_ms);  // counts it
+  // Whether this user has more than half of the connections that too_many_connections() allows.
+  bool is_crowded(const Identity& who, size_t most) const;
   // One was opened, or ended.
   void count_connection(const Identity& who, int by);
 

@@ -41,6 +41,15 @@ TEST_F(BudgetsTest, ConnectionsAreCountedByUser) {
   EXPECT_EQ(budgets_.too_many_connections(ann_, 9), "");
 }
 
+TEST_F(BudgetsTest, AUserIsCrowdedAboveHalfOfTheLimit) {
+  budgets_.count_connection(ann_, 1);
+  EXPECT_FALSE(budgets_.is_crowded(ann_, 9));
+  for (const Identity* who : {&ann_, &root_, &root_}) budgets_.count_connection(*who, 1);
+  EXPECT_TRUE(budgets_.is_crowded(ann_, 9));
+  EXPECT_FALSE(budgets_.is_crowded(bob_, 9));
+  EXPECT_FALSE(budgets_.is_crowded(root_, 9));
+}
+
 TEST_F(BudgetsTest, OfFewPlacesNobodyTakesAll) {
   EXPECT_EQ(budgets_.too_many_connections(ann_, 1), "");
   budgets_.count_connection(ann_, 1);

@@ -28,6 +28,19 @@ constexpr int kHandshakesATurn = 8;   // steps, of about 0.3 ms each
 constexpr uint64_t kGroupsMs = 3000;  // how long a request waits for the user database
 constexpr uint64_t kShortageReportMs = 10'000;
 
+size_t places(size_t all, size_t kept) { return all > kept ? all - kept : 1; }
+
+// How many connections of users there may be.
+struct UserPlaces {
+  explicit UserPlaces(const Limits& limits)
+      : all(places(places(limits.connections, limits.reserved_for_peers),
+                   limits.reserved_for_daemons)),
+        per_address(places(limits.connections_an_address, limits.reserved_an_address)),
+        per_user(limits.descriptors == 0 ? SIZE_MAX : all / 2) {}
+  size_t all, per_address;
+  size_t per_user;  // whatever that user's limit says
+};
+
 }  // namespace
 
 Gateway::Gateway(Limits limits, std::shared_ptr<net::TlsCredentials> tls, Inlet inbound)
@@ -222,7 +235,6 @@ bool Gateway::drop_oldest(std::set<ConnId>* greeting) {
 CodedText Gateway::no_room_for(const Connection& connection, const Identity& who) {
   const bool user = who.role == Role::kUser;
   if (descriptor_room() < (user ? Room::kUsers : Room::kDaemons)) return report_shortage();
-  const auto places = [](size_t all, size_t kept) { return all > kept ? all - kept : 1; };
   const auto cause = [this](bool set_by_descriptors) {
     return set_by_descriptors ? ": " + report_shortage().text() : "";
   };
@@ -231,15 +243,22 @@ CodedText Gateway::no_room_for(const Connection& connection, const Identity& who
     return code::kClientConnectionLimit(
         clients_, cause(limits_.descriptors != 0 || limits_.more_daemons != 0));
   if (!user) return {};
-  const size_t for_users = places(in_all, limits_.reserved_for_daemons);
-  if (users_ >= for_users)
+  const UserPlaces most(limits_);
+  if (users_ >= most.all)
     return code::kAllUsersConnectionLimit(users_, cause(limits_.descriptors != 0));
   const auto address = by_address_.find(connection.address());
   const size_t from_there = address == by_address_.end() ? 0 : address->second.users;
-  if (counts(connection) &&
-      from_there >= places(limits_.connections_an_address, limits_.reserved_an_address))
+  if (counts(connection) && from_there >= most.per_address)
     return code::kAddressConnectionLimit(from_there, connection.address());
-  return budgets_.too_many_connections(who, limits_.descriptors == 0 ? SIZE_MAX : for_users / 2);
+  return budgets_.too_many_connections(who, most.per_user);
+}
+
+// Commands that only wait then disconnect, so half of each limit remains for short commands.
+bool Gateway::is_crowded(const Connection& connection) const {
+  if (connection.who() == nullptr || connection.who()->role != Role::kUser) return false;
+  const UserPlaces most(limits_);
+  return users_ > most.all / 2 || budgets_.is_crowded(*connection.who(), most.per_user) ||
+         (counts(connection) && by_address_.at(connection.address()).users > most.per_address / 2);
 }
 
 // A connection has said hello, and was welcome.
@@ -488,6 +507,11 @@ void Gateway::take_answer(const Answer& answer) {
   if (connection == nullptr) return;
   if (answer.counted && connection->in_flight > 0) --connection->in_flight;
   if (answer.status == 0 && is_write(answer.ask)) crash_point("answer.before");
+  if (std::holds_alternative<HelloReply>(answer.body) && is_crowded(*connection)) {
+    Answer marked = answer;
+    std::get<HelloReply>(marked.body).crowded = true;
+    return send(connection, encode_answer(marked, connection->recipient));
+  }
   send(connection, encode_answer(answer, connection->recipient));
 }
 

@@ -72,6 +72,7 @@ class Gateway : private ConnectionOwner {
   bool counts(const Connection& connection) const;
   bool drop_oldest(std::set<ConnId>* greeting);
   CodedText no_room_for(const Connection& connection, const Identity& who);
+  bool is_crowded(const Connection& connection) const;
   CodedText report_shortage();
   void greeted(Connection* connection);
 

@@ -162,6 +162,26 @@ TEST(Gateway, HalfRequestsOfOneUserAreBoundedTogether) {
   EXPECT_EQ(bob.submit("bob's")->reply().getStatus(), 0);
 }
 
+TEST(Gateway, HelloSaysWhenHalfOfTheUsersConnectionsAreTaken) {
+  Limits limits;
+  limits.connections = limits.reserved_for_peers + limits.reserved_for_daemons + 4;
+  Harness harness({}, limits);
+  std::vector<std::unique_ptr<TestClient>> anns;
+  std::vector<bool> crowded;
+  for (int i = 0; i < 4; ++i) {
+    anns.push_back(std::make_unique<TestClient>(harness.port()));
+    ASSERT_EQ(anns.back()->hello(Role::kUser, "", "ann", 1000), 0);
+    const auto again = anns.back()->call([](wire::Request::Builder request) {
+      auto hello = request.initOp().initHello();
+      hello.setRole(wire::Role::USER);
+      hello.setUser("ann");
+      hello.setUid(1000);
+    });
+    crowded.push_back(again->reply().getBody().getHello().getCrowded());
+  }
+  EXPECT_EQ(crowded, (std::vector<bool>{false, false, true, true}));
+}
+
 TEST(Gateway, AnswersAreCountedUntilTheyAreTaken) {
   std::promise<void> woken;
   Gateway gateway(Limits{}, nullptr, [&](std::vector<Inbound> some) {

@@ -93,6 +93,7 @@ absl::StatusOr<std::unique_ptr<Allocation>> Allocation::get(
     int signal = 0;
     std::vector<Job> news;
     holder->hub->join(&turn, holder->hear_it);
+    records->note_links(holder->hub->connected(0) ? 1 : 0, /*awaits_records=*/true);
     turn.add(records->fd(), POLLIN, [&] { news = records->take(); });
     turn.add(signals.fd(), POLLIN, [&] {
       for (const int number : signals.take()) signal = number;
@@ -105,9 +106,14 @@ absl::StatusOr<std::unique_ptr<Allocation>> Allocation::get(
     for (Job& now : news) {
       const bool changed = job.id == 0 || now.state != job.state || now.why != job.why;
       job = std::move(now);
+      if (job.state == JobState::kFailed && job.why == Why::kExitCode &&
+          !holder->hub->ever_connected(0))
+        return absl::AbortedError(absl::StrCat("job ", job.id, " has ended: its host ",
+                                               holder->hub->unreached_text()));
       if (is_ended(job.state))
         return absl::AbortedError(absl::StrCat(
-            "job ", job.id, " ended before its allocation could be used: ", job.reason.text()));
+            "job ", job.id, " ended before its allocation could be used: ",
+            job.reason.empty() ? std::string(name_of(job.state)) : job.reason.text()));
       if (changed && is_waiting(job.state) && waits) waits(job);
     }
   }
@@ -160,6 +166,8 @@ absl::StatusOr<int> Allocation::run(const std::vector<std::string>& command, boo
   while (waitpid(pid, &status, WNOHANG) == 0) {
     stream::Turn turn;
     join(&turn);
+    const bool linked = holder_->hub->connected(0);
+    records->note_links(linked ? 1 : 0, /*awaits_records=*/!linked && !has_ended);
     turn.add(records->fd(), POLLIN, [&] {
       for (const Job& job : records->take()) {
         lacks_record = is_missing(job);

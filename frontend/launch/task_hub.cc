@@ -14,6 +14,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "common/net/own_address.h"
 
 namespace xce::cli {
@@ -92,6 +93,13 @@ void TaskHub::find_addresses(const std::string& towards) {
     freeifaddrs(all);
   }
   out.push_back("127.0.0.1");
+}
+
+std::string TaskHub::unreached_text() const {
+  return absl::StrCat("could not connect to this command, at port ", meeting_.port, " of ",
+                      absl::StrJoin(meeting_.addresses, " or "),
+                      "; run the command on a machine that the hosts can reach, or open the "
+                      "firewall for the step_ports of xce.toml");
 }
 
 void TaskHub::send_all(const stream::Link::Message& message) {

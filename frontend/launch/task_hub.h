@@ -36,6 +36,9 @@ class TaskHub {
 
   const stream::Meeting& meeting() const { return meeting_; }
 
+  // Continues a sentence about a host that gave up before it was ever connected.
+  std::string unreached_text() const;
+
   // Has `turn` wait for the hosts. `each` is called for what they say while the turn runs.
   using Hear = std::function<void(uint32_t host, stream::Message message)>;
   void join(stream::Turn* turn, const Hear& each);

@@ -70,6 +70,11 @@ std::vector<Job> TaskRecords::take() {
   return std::exchange(news_, {});
 }
 
+void TaskRecords::note_links(size_t count, bool awaits_records) {
+  const auto before = std::exchange(links_, {count, awaits_records});
+  if (before != links_) session_.expect_change(awaits_records);
+}
+
 void TaskRecords::kill() {
   {
     std::lock_guard<std::mutex> lock(mutex_);
@@ -159,10 +164,10 @@ void TaskRecords::run() {
     if (kill) kill_all();
     if (stop) return;
     if (steady_ms() < retry_at) {
-      sleep_ms(kPauseMs);
+      session_.pause(kPauseMs);
       continue;
     }
-    if (steady_ms() >= look_at) {
+    if (steady_ms() >= look_at || changed.size() == ids_.size()) {
       changed = ids_;
       look_at = steady_ms() + look_ms;
     }

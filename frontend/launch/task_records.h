@@ -8,6 +8,7 @@
 #include <mutex>
 #include <optional>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -32,6 +33,9 @@ class TaskRecords {
   int fd() const { return fd_; }  // readable when take() has something
   // The jobs that have changed, as they are now; at first all. A missing one is LOST.
   std::vector<Job> take();
+  // How many hosts have a link to this command, and whether the records can tell anything that the
+  // links do not. Call it in each turn: it sets how often a crowded primary is polled.
+  void note_links(size_t count, bool awaits_records);
   // Has the controllers kill them all, soon.
   void kill();
   // Has this JobAction::kTaskFailed sent soon. It is only advice, so an error is ignored.
@@ -47,6 +51,7 @@ class TaskRecords {
   Session& session_;
   std::vector<JobId> ids_, watched_;  // watched_: the first of them
   Index seen_index_ = 0;              // of the newest record that the thread has read
+  std::pair<size_t, bool> links_ = {0, true};  // of the last note_links()
   const int fd_;
   std::mutex mutex_;  // guards the four below
   std::vector<Job> news_;

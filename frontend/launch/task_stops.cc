@@ -11,15 +11,13 @@ namespace {
 
 using stream::StopKind;
 
-// xce_step exits only when the command has all its tasks' ends, or when it has lost the link and
-// has stopped them. It can also be killed, as for lack of memory.
+}  // namespace
+
 bool has_lost_link(const Job& record) {
   if (record.state != JobState::kFailed) return record.state == JobState::kCompleted;
   return (record.why == Why::kExitCode || record.why == Why::kSignal) &&
          record.exit_signal != SIGKILL;
 }
-
-}  // namespace
 
 StopKind mark_from_record(const std::optional<Job>& record) {
   if (!record || record->spec.step == nullptr) return StopKind::kNone;

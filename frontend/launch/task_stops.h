@@ -14,6 +14,10 @@ namespace xce::cli {
 // The mark that a host's final record implies, if that record has arrived.
 stream::StopKind mark_from_record(const std::optional<Job>& record);
 
+// Whether a final record means that xce_step gave up its link, given that it has not reported all
+// ends. It exits in no other case, but it can be killed, as for lack of memory.
+bool has_lost_link(const Job& record);
+
 class TaskStops {
  public:
   explicit TaskStops(const Job& job);

@@ -147,6 +147,7 @@ class TaskRunner {
   bool end_if_too_much_gathered();
   void take_records();
   void look_at_hosts(stream::Turn* turn);
+  void note_links();
   void look_at_output();
   void ended(uint32_t rank, int code, uint32_t signal, const std::string& words);
   void note_failure(uint32_t rank, int code, uint32_t signal);
@@ -260,7 +261,7 @@ absl::StatusOr<JobId> TaskRunner::request_step(const JobSpec& spec) {
     if (!temporary || stream::steady_ms() >= until_ms) return status;
     if (unreachable && !std::exchange(noticed, true))
       run_.notice("a host of this step is unreachable, retrying");
-    sleep_ms(retry_ms);
+    session_.pause(retry_ms);
   }
 }
 
@@ -574,10 +575,25 @@ void TaskRunner::look_at_hosts(stream::Turn* turn) {
     const Job& job = *host.record;
     stops_->note_missing_ends(job, hub_->ever_connected(place), host.name);
     const int code = exit_code_of_job(job.state, job.exit_code, job.exit_signal);
+    const bool unreached = !hub_->ever_connected(place) && has_lost_link(job) &&
+                           job.end_ms - job.start_ms >= stream::kRefusedMs;
+    const std::string words = unreached            ? "its host " + hub_->unreached_text()
+                              : job.reason.empty() ? std::string(name_of(job.state))
+                                                   : job.reason.text();
     for (const uint32_t rank : layout_->ranks(place))
-      ended(rank, std::max(code, 1), job.exit_signal,
-            job.reason.empty() ? std::string(name_of(job.state)) : job.reason.text());
+      ended(rank, std::max(code, 1), job.exit_signal, words);
   }
+}
+
+void TaskRunner::note_links() {
+  size_t links = 0;
+  bool awaits_records = ending_;
+  for (uint32_t place = 0; place < hosts_.size(); ++place) {
+    const Host& host = hosts_[place];
+    links += hub_->connected(place) ? 1 : 0;
+    awaits_records = awaits_records || !host.placed || (host.left != 0 && !hub_->connected(place));
+  }
+  records_->note_links(links, awaits_records);
 }
 
 void TaskRunner::look_at_output() {
@@ -702,6 +718,7 @@ absl::StatusOr<int> TaskRunner::run() {
   while (!over()) {
     stream::Turn turn;
     look_at_hosts(&turn);
+    note_links();
     hub_->join(&turn, hear_it);
     if (run_.allocation != nullptr) run_.allocation->join(&turn);
     output_->join(&turn);

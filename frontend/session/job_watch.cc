@@ -9,8 +9,14 @@
 #include <variant>
 
 #include "frontend/session/terminal.h"
+#include "libxce/client/crowding.h"
 
 namespace xce::cli {
+namespace {
+
+constexpr long long kLongWaitMs = 1000;
+
+}  // namespace
 
 JobWatch::JobWatch(xcecli_ctx_t ctx)
     : ctx_(ctx), link_(ctx), reflector_(&link_, this, 0), wake_fd_(::eventfd(0, EFD_CLOEXEC)) {
@@ -75,11 +81,45 @@ std::vector<JobId> JobWatch::wait(long long timeout_ms) {
     }
     const long long left = end - steady_ms();
     if (!reflector_.in_step() || interrupted() != 0 || left <= 0) return {};
-    pollfd fds[] = {{wake_fd_, POLLIN, 0}, {interrupt_fd(), POLLIN, 0}};
-    ::poll(fds, 2, static_cast<int>(left));
-    eventfd_t ignored = 0;
-    if ((fds[0].revents & POLLIN) != 0) (void)::eventfd_read(wake_fd_, &ignored);
+    sleep_until_woken(left);
   }
+}
+
+std::vector<JobId> JobWatch::await_poll(const std::vector<JobId>& ids, long long timeout_ms) {
+  if (std::exchange(polled_, ids) != ids) {
+    expect_change(/*soon=*/true);
+    return ids;
+  }
+  const long long end = steady_ms() + timeout_ms;
+  while (true) {
+    const long long now = steady_ms();
+    std::unique_lock<std::mutex> lock(mutex_);
+    if (now >= pace_.due_ms()) {
+      pace_.polled(now);
+      return ids;
+    }
+    if (std::exchange(woken_, false) || interrupted() != 0 || now >= end) return {};
+    const long long left = std::min<long long>(end, pace_.due_ms()) - now;
+    lock.unlock();
+    // A caller that waits only briefly has other requests to make.
+    if (timeout_ms >= kLongWaitMs) client::hang_up(ctx_);
+    sleep_until_woken(left);
+  }
+}
+
+void JobWatch::expect_change(bool soon) {
+  {
+    std::lock_guard<std::mutex> lock(mutex_);
+    soon ? pace_.hurry(steady_ms()) : pace_.relax(steady_ms());
+  }
+  (void)::eventfd_write(wake_fd_, 1);
+}
+
+void JobWatch::sleep_until_woken(long long timeout_ms) const {
+  pollfd fds[] = {{wake_fd_, POLLIN, 0}, {interrupt_fd(), POLLIN, 0}};
+  ::poll(fds, 2, static_cast<int>(timeout_ms));
+  eventfd_t ignored = 0;
+  if ((fds[0].revents & POLLIN) != 0) (void)::eventfd_read(wake_fd_, &ignored);
 }
 
 }  // namespace xce::cli

@@ -25,6 +25,7 @@
 #include "common/base/host_port.h"
 #include "common/base/status_macros.h"
 #include "common/base/trail.h"
+#include "libxce/client/crowding.h"
 #include "libxce/client/settings.h"
 #include "model/codes/code.h"
 #include "model/codes/coded_status.h"
@@ -308,18 +309,26 @@ absl::Status Session::pages(ReadPage read_page, JobFilter filter,
 absl::StatusOr<std::vector<JobId>> Session::changed_jobs(const std::vector<JobId>& ids,
                                                          long long until_steady_ms, int wait_ms) {
   if (watch_ == nullptr) watch_ = std::make_unique<JobWatch>(ctx_);
-  if (!watch_->covers(ids)) {
+  const bool polls = client::is_crowded(ctx_);
+  if (!polls && !watch_->covers(ids)) {
     RETURN_IF_ERROR(follow("cannot watch the job's state", until_steady_ms, [&](xcecli_ctx_t) {
                       return watch_->subscribe(ids);
                     }).status());
     return ids;
   }
   const long long left = until_steady_ms == 0 ? wait_ms : until_steady_ms - steady_ms();
-  const std::vector<JobId> changed = watch_->wait(std::min<long long>(left, wait_ms));
+  const long long timeout_ms = std::min<long long>(left, wait_ms);
+  const std::vector<JobId> changed =
+      polls ? watch_->await_poll(ids, timeout_ms) : watch_->wait(timeout_ms);
   if (interrupted() != 0) return absl::CancelledError("interrupted");
   if (until_steady_ms != 0 && steady_ms() >= until_steady_ms)
     return absl::DeadlineExceededError("timed out");
-  return changed.empty() && wait_ms == kLookAnywayMs ? ids : changed;
+  return changed.empty() && wait_ms == kLookAnywayMs && !polls ? ids : changed;
+}
+
+void Session::pause(int ms) {
+  if (client::is_crowded(ctx_)) client::hang_up(ctx_);
+  sleep_ms(ms);
 }
 
 absl::StatusOr<int64_t> Session::now_ms() {

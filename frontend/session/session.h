@@ -93,6 +93,10 @@ class Session {
                                                   int wait_ms = kLookAnywayMs);
   // Ends that wait, or the next one. From any thread, once changed_jobs has returned.
   void wake() { watch_->wake(); }
+  // Likewise: sets how often changed_jobs polls a crowded primary.
+  void expect_change(bool soon) { watch_->expect_change(soon); }
+  // Sleeps, without a connection if the primary is crowded.
+  void pause(int ms);
 
   // The primary's wall clock.
   absl::StatusOr<int64_t> now_ms();

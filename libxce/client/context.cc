@@ -230,7 +230,8 @@ int Context::run(Operation* op, const CallOptions& options, xce_error_t* error) 
   call->what.started_ms = steady_ms();
   call->what.deadline_ms =
       call->what.started_ms + (given_ms > 0 ? given_ms : XCE_DEFAULT_CALL_DEADLINE_MS);
-  if (op->category != Category::kConnect) {
+  const bool has_request = op->category != Category::kConnect && op->category != Category::kHangUp;
+  if (has_request) {
     encode(op, options, &call->message);
     if (capnp::computeSerializedSizeInWords(call->message) * 8 > net::kMaxFrame)
       return fail(op, error, -E_XCE_INVALID, code::kRequestExceedsFrame(net::kMaxFrame));
@@ -241,7 +242,7 @@ int Context::run(Operation* op, const CallOptions& options, xce_error_t* error) 
   const bool sent = op->category == Category::kFireAndForget && loop_->send_at_once(call);
   const int rc = sent ? 0 : loop_->run(call);
   if (rc < 0) return fail(op, error, rc, rc == -EINVAL ? code::kContextNotStarted() : CodedText());
-  if (op->category != Category::kConnect) ++calls_;
+  if (has_request) ++calls_;
   *error = {};  // the hook may have left some of its own
   if (!sent) return finish(op, *call, error);
   error->attempts = 1;
@@ -417,6 +418,10 @@ std::string Context::cluster_name() {
 
 std::string Context::slurm_release() {
   return look([](const Engine& engine) { return engine.slurm_release(); });
+}
+
+bool Context::crowded() {
+  return look([](const Engine& engine) { return engine.crowded(); });
 }
 
 std::string Context::stats_json() {

@@ -54,6 +54,11 @@ CallId Engine::begin(const NewCall& what, int64_t now_ms) {
   call.state.deadline_ms = what.deadline_ms;
   call.passes_before = passes_;
   call.attempts_before = attempts_;
+  if (what.category == Category::kHangUp) {
+    end(id, 0);
+    if (link_.serving && calls_.empty()) leave_link();
+    return id;
+  }
   const bool down = link_.id == 0 && failover_.not_before_ms > now_ms_;
   if (what.category == Category::kFireAndForget) {
     call.state.deadline_ms = std::min(what.deadline_ms, what.started_ms + kFireAndForgetMs);
@@ -323,6 +328,7 @@ void Engine::received(ConnectionId id, const ReplyHeader& reply, int64_t now_ms)
     if (reply.seq == kHelloSeq && reply.status == 0) {
       slurm_release_ = reply.slurm_release;
       cluster_name_ = reply.cluster_name;
+      crowded_ = reply.crowded;
     }
     if (reply.seq == kHelloSeq || !spares_planned_) {
       learn(reply.members);  // they may have changed

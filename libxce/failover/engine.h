@@ -61,6 +61,7 @@ enum class Category {
   kAnyNode,  // a read that each controller answers for itself: the primary, else any that answers
   kConnect,  // no request: succeeds as soon as a primary serves
   kListedNode,  // a read of the first listed controller that answers, whether or not it is primary
+  kHangUp,  // no request: closes the connection unless a call uses it. The next call dials again
 };
 
 struct NewCall {
@@ -100,6 +101,7 @@ struct ReplyHeader {
   bool is_older = false;     // that release, than this client's
   std::string slurm_release = {};  // of hello
   std::string cluster_name = {};  // of hello
+  bool crowded = false;           // of hello
 };
 
 struct CallResult {
@@ -190,6 +192,7 @@ class Engine {
   // As the last primary reported it in its HelloReply; "" before the first connection.
   const std::string& slurm_release() const { return slurm_release_; }
   const std::string& cluster_name() const { return cluster_name_; }
+  bool crowded() const { return crowded_; }
   // Before it hands in a reply on a spare, the driver checks that it would still accept that
   // controller's certificate. If not, it closes the connection and calls closed().
   bool is_spare(ConnectionId connection) const { return spares_.address_of(connection) != nullptr; }
@@ -307,6 +310,7 @@ class Engine {
 
   const std::vector<Address> candidates_;
   std::string slurm_release_, cluster_name_;
+  bool crowded_ = false;
   const FailoverConfig config_;
   const std::function<double()> random_;
   int64_t now_ms_ = 0, last_tick_ms_ = 0;

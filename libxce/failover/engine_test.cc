@@ -151,6 +151,23 @@ TEST_F(EngineTest, AWorkerOfALargeClusterIsPatientAndWaitsForItsTurn) {
   EXPECT_EQ(dialled(), "ab");
 }
 
+TEST_F(EngineTest, AfterHangingUpOnlyTheNextCallDialsThePrimary) {
+  call(Category::kConnect);
+  reply(dialled_.back().connection, kHelloSeq, E_XCE_REDIRECT, {"c", 3});
+  const ConnectionId primary = connect();
+  engine_.watch_idle();
+  call(Category::kRead);
+  call(Category::kHangUp);
+  EXPECT_FALSE(hung_up(primary)) << "a call still uses it";
+  reply(primary, sent_.back().envelope.seq);
+  EXPECT_EQ(result_of(call(Category::kHangUp))->status, 0);
+  EXPECT_TRUE(hung_up(primary));
+  pass(600'000);
+  EXPECT_EQ(dialled(), "ac");
+  call(Category::kRead);
+  EXPECT_EQ(dialled(), "acc");
+}
+
 // ---- spare connections --------------------------------------------------------------------------
 
 TEST_F(EngineTest, OtherClientsKeepNoSpareConnections) {

@@ -80,6 +80,8 @@ struct Meeting {
 // As the value of a variable, which only the step's user may read.
 std::string to_text(const Meeting& meeting);
 std::optional<Meeting> parse_meeting(const std::string& text);
+// A host gives up after the command's address has refused for this long, and never sooner.
+inline constexpr int64_t kRefusedMs = 5000;
 inline constexpr char kStepLink[] = "XCE_STEP_LINK";        // of a step
 inline constexpr char kHoldLink[] = "XCE_ALLOCATION_LINK";  // of an allocation
 

@@ -16,7 +16,6 @@ using stream::steady_ms;
 constexpr int64_t kDialAgainMs = 200;
 constexpr int64_t kAnswerMs = 5000;   // for the machine at one address
 constexpr int64_t kGreetMs = 20000;   // for the command there: thousands may greet it at once
-constexpr int64_t kRefusedMs = 5000;  // that mean that nobody listens there any more
 constexpr int64_t kFirstContactMs = 60 * 1000;
 
 }  // namespace
@@ -68,7 +67,7 @@ void Uplink::lost(int error) {
 bool Uplink::gone(int64_t now_ms) const {
   if (begun_ || (met_ && socket_ != nullptr && socket_->reached())) return false;
   return now_ms - away_since_ms_ > (met_ ? patience_ms_ : kFirstContactMs) ||
-         now_ms - kRefusedMs > refused_since_ms_;
+         now_ms - stream::kRefusedMs > refused_since_ms_;
 }
 
 void Uplink::close_at_exit() {

@@ -1,0 +1,17 @@
+// How a client that only waits leaves its connection to others. Any thread.
+#ifndef XCE_LIBXCE_CLIENT_CROWDING_H_
+#define XCE_LIBXCE_CLIENT_CROWDING_H_
+
+#include "xce/client.h"
+
+namespace xce::client {
+
+// Whether the primary had few connections left for this user at the last hello. It costs no request.
+bool is_crowded(xcecli_ctx_t ctx);
+
+// Closes the connection, unless a call is using it. The next call opens another one.
+void hang_up(xcecli_ctx_t ctx);
+
+}  // namespace xce::client
+
+#endif  // XCE_LIBXCE_CLIENT_CROWDING_H_
