@@ -149,5 +149,38 @@ TEST_F(MemberChangesTest, TheLastMemberStays) {
   EXPECT_TRUE(absl::IsFailedPrecondition(*ended_)) << *ended_;
 }
 
+class NewPrimary : public RaftFixture {
+ protected:
+  NewPrimary() : RaftFixture(3) {}
+};
+
+TEST_F(NewPrimary, SendsAJoiningMemberNothingUntilItHasCommittedAnEntry) {
+  pass_ms(1000);
+  raft_.on_timeout();
+  xce_core_message answer{};
+  answer.type = XCE_MSG_REQUEST_VOTE_RESULT;
+  answer.peer = answer.term = 2;
+  answer.vote_granted = true;
+  for (const bool pre_vote : {true, false}) {
+    answer.pre_vote = pre_vote;
+    raft_.receive(answer, "a vote");
+    settle();
+  }
+  Members members = raft_.configurations().members();
+  members.all.push_back({4, "10.0.0.4", 7000, 7, /*voter=*/false});
+  raft_.submit({{2, XCE_ENTRY_CHANGE, encode_members(members)}});
+  const auto heartbeat_to_4 = [this] {
+    settle();
+    pass_ms(2 * options_.heartbeat_ms);
+    raft_.on_timeout();
+    return hand_.last_sent(4, XCE_MSG_APPEND_ENTRIES);
+  };
+  EXPECT_EQ(heartbeat_to_4(), nullptr);
+  answer.type = XCE_MSG_APPEND_ENTRIES_RESULT;
+  answer.last_log_index = raft_.log().memory().last_index();
+  raft_.receive(answer, "an acknowledgement");
+  EXPECT_NE(heartbeat_to_4(), nullptr);
+}
+
 }  // namespace
 }  // namespace xce::consensus

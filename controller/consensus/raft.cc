@@ -149,7 +149,11 @@ void Raft::send_messages(const xce_core_update& update) {
     if (m.type == XCE_MSG_INSTALL_SNAPSHOT) {
       events_->on_snapshot_needed(m.peer);
     } else if (m.type == XCE_MSG_APPEND_ENTRIES) {
-      send_entries(m);
+      // A joining member cannot stand for election. If it alone had an entry of this term, it would
+      // refuse a candidate that holds its promotion from an earlier term and needs its vote.
+      if (xce_core_is_voter(core(), m.peer) ||
+          log_.memory().term_at(xce_core_commit(core())) == m.term)
+        send_entries(m);
     } else {
       if (m.type == XCE_MSG_APPEND_ENTRIES_RESULT) last_result_ = m;
       std::string frame;

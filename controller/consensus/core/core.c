@@ -365,6 +365,38 @@ static void reject_old_term(xce_core* core, int request_type, unsigned n_message
   }
 }
 
+/* The library answers a pre-vote with the request's term, even if its own is higher. A candidate
+ * with the longest log would never learn that term, and nobody else can be elected. */
+static void reveal_term(xce_core* core, unsigned n_messages) {
+  unsigned i;
+  for (i = 0; i < n_messages; i++)
+    if (core->messages[i].type == XCE_MSG_REQUEST_VOTE_RESULT)
+      core->messages[i].term = core->raft.current_term;
+}
+
+/* This server in its own configuration, if it is a member that does not vote yet. */
+static struct raft_server* as_joining_member(xce_core* core) {
+  unsigned i;
+  for (i = 0; i < core->raft.configuration.n; i++) {
+    struct raft_server* server = &core->raft.configuration.servers[i];
+    if (server->id == core->raft.id && server->role != RAFT_VOTER) return server;
+  }
+  return NULL;
+}
+
+/* The library lets a member vote only once it has stored its own promotion. But a candidate that
+ * has that entry may need the vote, and whose votes count is for the candidate to decide. */
+static int step_as_voter(xce_core* core, uint64_t now_ms, struct raft_event* event,
+                         xce_core_update* update) {
+  struct raft_server* self = as_joining_member(core);
+  const int role = self != NULL ? self->role : RAFT_VOTER;
+  int rv;
+  if (self != NULL) self->role = RAFT_VOTER;
+  rv = step(core, now_ms, event, NULL, update);
+  if (self != NULL) self->role = role;
+  return rv;
+}
+
 int xce_core_receive(xce_core* core, uint64_t now_ms, const xce_core_message* m,
                      xce_core_update* update) {
   struct raft_event event;
@@ -466,8 +498,12 @@ int xce_core_receive(xce_core* core, uint64_t now_ms, const xce_core_message* m,
   memset(&event, 0, sizeof event);
   event.type = RAFT_RECEIVE;
   event.receive.message = &message;
-  rv = step(core, now_ms, &event, batch, update);
-  if (m->term < core->raft.current_term) reject_old_term(core, m->type, update->n_messages);
+  rv = m->type == XCE_MSG_REQUEST_VOTE ? step_as_voter(core, now_ms, &event, update)
+                                       : step(core, now_ms, &event, batch, update);
+  if (m->term < core->raft.current_term) {
+    reject_old_term(core, m->type, update->n_messages);
+    reveal_term(core, update->n_messages);
+  }
   return rv;
 }
 
@@ -481,6 +517,14 @@ int xce_core_timeout(xce_core* core, uint64_t now_ms, xce_core_update* update) {
   if (r->state == RAFT_CANDIDATE && now_ms >= raft_timeout(r)) {
     r->candidate_state.disrupt_leader = false;
     r->candidate_state.in_pre_vote = true;
+  }
+  /* A follower refuses votes while it knows a leader, and forgets a silent one only by standing for
+   * election, which a joining member never does. */
+  if (r->state == RAFT_FOLLOWER && now_ms >= raft_timeout(r) && !core->installing &&
+      as_joining_member(core) != NULL) {
+    raft_free(r->follower_state.current_leader.address);
+    r->follower_state.current_leader.address = NULL;
+    r->follower_state.current_leader.id = 0;
   }
   release_update(core);
   memset(&event, 0, sizeof event);

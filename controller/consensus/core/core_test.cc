@@ -535,6 +535,63 @@ TEST_F(SnapshotCore, GrantsNoVoteAndStartsNoElectionForAnOldTerm) {
   EXPECT_EQ(xce_core_state(core_), XCE_STATE_FOLLOWER);
 }
 
+// The candidate has the longer log, and its only voter a term that is higher by two.
+TEST(CoreTest, ARefusedPreVoteRevealsAHigherTerm) {
+  Cluster cluster(3);
+  const uint64_t longest = cluster.wait_for_leader();
+  const uint64_t voter = longest % 3 + 1, third = voter % 3 + 1;
+  cluster.stop(third);
+  cluster.cut(longest);
+  ASSERT_EQ(cluster.submit(longest, 1), XCE_CORE_OK);
+  cluster.run(2000);
+  xce_core_message spoiled{};
+  spoiled.type = XCE_MSG_REQUEST_VOTE;
+  spoiled.peer = third;
+  spoiled.term = cluster.term(longest) + 2;
+  ASSERT_EQ(cluster.receive(voter, spoiled), XCE_CORE_OK);
+  ASSERT_EQ(cluster.term(voter), spoiled.term);
+  cluster.heal(longest);
+  EXPECT_EQ(cluster.wait_for_leader(), longest);
+}
+
+TEST_F(SnapshotCore, AMemberVotesBeforeItHasItsOwnPromotion) {
+  conf_ = configuration(4);
+  conf_[conf_.find("host1:1") + sizeof "host1:1"] = 0;  // its role: standby
+  core_ = xce_core_new(1, "host1:1", 300, 30, 1024, 1);
+  const xce_core_entry first = {1, XCE_ENTRY_CHANGE, conf_.data(), conf_.size()};
+  ASSERT_EQ(xce_core_start(core_, 1000, 2, 0, &first, 1, &update_), XCE_CORE_OK);
+  ASSERT_EQ(append(1, 1, 2), XCE_CORE_OK);
+  const auto grants = [this](uint64_t now_ms, bool pre_vote, uint64_t last_index) {
+    xce_core_message request{};
+    request.type = XCE_MSG_REQUEST_VOTE;
+    request.peer = request.term = 3;
+    request.last_log_term = 2;
+    request.last_log_index = last_index;
+    request.pre_vote = pre_vote;
+    return xce_core_receive(core_, now_ms, &request, &update_) == XCE_CORE_OK &&
+           update_.n_messages == 1 && update_.messages[0].vote_granted;
+  };
+  EXPECT_FALSE(grants(1003, true, 3)) << "its primary is alive";
+  ASSERT_EQ(xce_core_timeout(core_, 2000, &update_), XCE_CORE_OK);
+  EXPECT_FALSE(grants(2000, true, 1)) << "a shorter log";
+  EXPECT_TRUE(grants(2000, true, 3));
+  EXPECT_TRUE(grants(2000, false, 3));
+  EXPECT_EQ(xce_core_vote(core_), 3u);
+  EXPECT_FALSE(xce_core_is_voter(core_, 1));
+  EXPECT_EQ(xce_core_state(core_), XCE_STATE_FOLLOWER);
+}
+
+TEST(CoreTest, AChangeMayNotReorderTheMembers) {
+  Cluster cluster(3);
+  const uint64_t leader = cluster.wait_for_leader();
+  std::string conf = configuration(3);
+  std::swap(conf[conf.find("host1") - 8], conf[conf.find("host2") - 8]);  // their IDs
+  const xce_core_entry change = {cluster.term(leader), XCE_ENTRY_CHANGE, conf.data(), conf.size()};
+  xce_core_update update;
+  EXPECT_EQ(xce_core_submit(cluster.core(leader), cluster.now(), &change, 1, &update),
+            XCE_CORE_BAD_MESSAGE);
+}
+
 TEST_F(SnapshotCore, ALogMayBeginAfterOne) {
   conf_ = configuration(3);
   const xce_core_snapshot from = snapshot(100, 2);

@@ -42,13 +42,7 @@ bool Admin::idle() const { return !requesting_ && members_.joining() == nullptr;
 void Admin::next() {
   world_->after(random_.between(100, 2500) * kMs, [this] {
     if (world_->now() >= until_) return;
-    if (!choose()) {
-      next();
-      return;
-    }
-    world_->tell(
-        absl::StrCat("somebody wants to ", word(request_.action), " node ", request_.node_id));
-    ask();
+    if (!request(static_cast<MemberChange::Action>(random_.below(3)))) next();
   });
 }
 
@@ -60,8 +54,7 @@ Machine* Admin::pick(bool member) {
 }
 
 // With two of three gone only a backup would help, so nothing is taken out of two.
-bool Admin::choose() {
-  const auto action = static_cast<MemberChange::Action>(random_.below(3));
+bool Admin::request(MemberChange::Action action) {
   if (action != MemberChange::kAdd && members_.all.size() < 3) return false;
   Machine* const machine = pick(action != MemberChange::kAdd);
   if (machine == nullptr) return false;
@@ -74,7 +67,30 @@ bool Admin::choose() {
     wipe(machine);
   }
   requesting_ = true;
+  world_->tell(absl::StrCat("somebody wants to ", word(action), " node ", request_.node_id));
+  ask();
   return true;
+}
+
+std::vector<Electorate> Admin::electorates() const {
+  std::set<HostId> voters, all;
+  for (const consensus::Member& member : members_.all) {
+    all.insert(static_cast<HostId>(member.id));
+    if (member.voter) voters.insert(static_cast<HostId>(member.id));
+  }
+  const auto subject = static_cast<HostId>(request_.node_id);
+  std::vector<Electorate> lists;
+  for (std::set<HostId> ids : {voters, all}) {
+    lists.push_back({ids.size(), ids});
+    if (!requesting_) continue;
+    if (request_.action == MemberChange::kReplace) lists.back().able.erase(subject);
+    ids.erase(subject);
+    lists.push_back({ids.size(), ids});
+    if (request_.action == MemberChange::kRemove) continue;
+    ids.insert(subject);
+    lists.push_back({ids.size(), ids});
+  }
+  return lists;
 }
 
 // Its data directory is lost, or taken away; it is started to be taken in by the others.

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -13,6 +14,12 @@
 
 namespace xce::sim {
 
+// One list of voters.
+struct Electorate {
+  size_t voters = 0;
+  std::set<HostId> able;  // those that have not lost their disks
+};
+
 class Admin {
  public:
   // Those of `machines` from `founders` on are spare: they wait to be taken in.
@@ -20,6 +27,10 @@ class Admin {
 
   // Now and then a request, until `until`.
   void start(uint64_t until);
+  // One request now, about a random machine. False if none is suitable.
+  bool request(consensus::MemberChange::Action action);
+  // The lists of voters that some controller may count by: before, during and after the request.
+  std::vector<Electorate> electorates() const;
   // The last request has come to its end, and all members are voters.
   bool idle() const;
   // Whether that machine is a member, by what the last request came to.
@@ -28,7 +39,6 @@ class Admin {
 
  private:
   void next();
-  bool choose();
   Machine* pick(bool member);
   Machine* serving() const;
   void wipe(Machine* machine);

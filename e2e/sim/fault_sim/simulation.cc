@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/consensus/core/failover.h"
 #include "e2e/sim/fault_sim/admin.h"
+#include "e2e/sim/fault_sim/bare_majorities.h"
 #include "e2e/sim/fault_sim/call_checker.h"
 #include "e2e/sim/fault_sim/faults.h"
 #include "e2e/sim/fault_sim/hosts/compute_host.h"
@@ -100,10 +101,21 @@ class Simulation {
     });
     world_.run_until(peace);
     faults_->end_all();
-    heal(peace);
+    stop_load();
+    BareMajorities bare(&world_, &network_, &machines_, admin_.get(), users_.front().get());
+    if (random.one_in(2)) bare.check_one();
+    heal();
     if (members().size() == 3 && random.one_in(4)) snapshot_outlasts_its_term();
     if (members().size() > 2 && random.one_in(4)) clients_alone_lose_the_primary();
     if (members().size() > 2) one_standby_alone_deposes_nobody();
+    network_.heal_all();
+    if (members().size() > 2) bare.check_each_after_failed_elections();
+    if (members_change_) {
+      using Change = consensus::MemberChange;
+      for (const auto action : {Change::kAdd, Change::kRemove, Change::kReplace})
+        bare.check_one_during(action);
+    }
+    heal();
     return report();
   }
 
@@ -146,12 +158,17 @@ class Simulation {
     for (const auto& host : hosts_) host->kill_worker();
   }
 
-  // Everybody is answered, and all nodes come to the same state, in time.
-  void heal(uint64_t since) {
-    bool answered = false;
+  void stop_load() {
     for (const auto& user : users_) user->stop();
     stop_daemons();
     mallory_->stop();
+  }
+
+  // Everybody is answered, and all nodes come to the same state, in time.
+  void heal() {
+    if (world_.is_wrong()) return;
+    const uint64_t since = world_.now();
+    bool answered = false;
     users_.front()->probe(&answered);
     while (!world_.is_wrong()) {
       world_.run_until(world_.now() + 20 * kMs);
@@ -196,7 +213,7 @@ class Simulation {
     std::vector<Machine*> standbys = members();
     standbys.erase(std::find(standbys.begin(), standbys.end(), sender));
     run_stale_snapshot({sender, standbys[0], standbys[1]}, users_.front().get());
-    heal(world_.now());
+    heal();
   }
 
   // The other controllers still reach it, but hosts and users do not: another one must lead.

@@ -102,6 +102,18 @@ bool User::info() {
   return status >= 0 || status == -E_XCE_NOENT;
 }
 
+std::shared_ptr<const bool> User::write_once() {
+  const auto written = std::make_shared<bool>(false);
+  ++under_way_;
+  process_.spawn([this, written] {
+    while (!submit())
+      if (process_.ending()) return;
+    *written = true;
+    --under_way_;
+  });
+  return written;
+}
+
 void User::probe(bool* answered) {
   ++under_way_;
   process_.spawn([this, answered] {

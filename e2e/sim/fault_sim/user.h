@@ -3,6 +3,7 @@
 #define XCE_E2E_SIM_FAULT_SIM_USER_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -30,6 +31,8 @@ class User {
   uint64_t done() const { return done_; }
   // One read now: *answered becomes true when it succeeds; it is repeated until then.
   void probe(bool* answered);
+  // The same for a submission.
+  std::shared_ptr<const bool> write_once();
 
  private:
   // Each returns whether its call was answered.
