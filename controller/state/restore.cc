@@ -1,6 +1,7 @@
 #include "controller/state/restore.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <cstdlib>
 #include <utility>
 
@@ -41,6 +42,7 @@ class Restorer final : public StateBuilder {
     has_hold_flags_ = rule::kHoldFlags.holds_at(from.version);
     totals.applied = how_.index;
     marks_attempts_ = rule::kAttempts.holds_at(from.version);
+    skips_at_placement_ = rule::kSkipAtPlacement.holds_at(from.version);
     restored_ms_ = std::max<int64_t>(how_.now_ms != 0 ? how_.now_ms : now_ms_, 1);
     age_ms_ = static_cast<uint64_t>(std::min(std::abs(restored_ms_ - now_ms_), kMaxAgeMs));
     totals.session_floor = how_.index;
@@ -60,6 +62,8 @@ class Restorer final : public StateBuilder {
   void job(const Job& from, bool requeue_wanted) override {
     has_fast_job_ids_ = has_fast_job_ids_ || shows_fast_job_ids(from, totals_);
     Job job = from;
+    if (skips_at_placement_ && !job.spec.step && job.restores < UINT8_MAX) ++job.restores;
+    if (!skips_at_placement_ && !has_hosts(job.state)) job.attempt += kRestoreAttempts;
     if (has_hosts(job.state)) {
       // One that was about to start may have started: no worker may take this for an order to.
       if (job.state == JobState::kStarting) {
@@ -83,23 +87,19 @@ class Restorer final : public StateBuilder {
       job.state = JobState::kLost;
       job.why = Why::kNone;
       job.end_ms = std::max(now_ms_, job.submit_ms);
-      job.attempt += kRestoreAttempts;
       job.reason = code::kRestoredRunning(how_.when);
       job.modify_index = how_.index;
       ++totals_.finished;
-    } else {
-      job.attempt += kRestoreAttempts;
-      if (is_waiting(job.state)) {
-        const bool may_start =
-            job.state == JobState::kPending || (job.awaits_earlier_run && !job.user_hold);
-        if (how_.hold_waiting && may_start) {
-          job.user_hold = has_hold_flags_;
-          job.state = JobState::kHeld;
-          job.eligible_ms = 0;
-          job.reason = code::kRestoredHeld(how_.when);
-        }
-        job.modify_index = how_.index;
+    } else if (is_waiting(job.state)) {
+      const bool may_start =
+          job.state == JobState::kPending || (job.awaits_earlier_run && !job.user_hold);
+      if (how_.hold_waiting && may_start) {
+        job.user_hold = has_hold_flags_;
+        job.state = JobState::kHeld;
+        job.eligible_ms = 0;
+        job.reason = code::kRestoredHeld(how_.when);
       }
+      job.modify_index = how_.index;
     }
     take_job(std::move(job), requeue_wanted && marks_attempts_);
   }
@@ -119,6 +119,7 @@ class Restorer final : public StateBuilder {
   int64_t now_ms_ = 0, restored_ms_ = 0;
   uint64_t age_ms_ = 0;
   bool has_hold_flags_ = false, marks_attempts_ = false, has_fast_job_ids_ = false;
+  bool skips_at_placement_ = false;
 };
 
 }  // namespace

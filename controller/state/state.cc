@@ -23,6 +23,7 @@
 #include "controller/state/operations/jobs/admission/former_members.h"
 #include "controller/state/operations/jobs/admission/holds.h"
 #include "controller/state/operations/jobs/admission/queue_time.h"
+#include "controller/state/operations/jobs/attempts/late_results.h"
 #include "controller/state/operations/jobs/attempts/reservation_ends.h"
 #include "controller/state/operations/jobs/steps/steps.h"
 #include "controller/state/operations/jobs/attempts/unfenced.h"
@@ -122,7 +123,10 @@ Result operate_as(ApplyContext& context, const Command& command) {
     if (spec == nullptr) return refuse(why);
     return repeated_submission(context.tables, command.who, *spec).value_or(refuse(why));
   }
-  if (Result stale = check_origin(context.tables, command); stale.status) return stale;
+  if (Result stale = check_origin(context.tables, command); stale.status) {
+    note_refused_write(context.tables, command.origin_job, command.origin_attempt);
+    return stale;
+  }
   renew_work_budget(context.tables);
   Result result = std::visit(Operate{context, command}, command.op);
   settle_fenced_jobs(context);

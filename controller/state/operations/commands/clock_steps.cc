@@ -114,7 +114,7 @@ class ClockStep {
     edit_attempts(job, [this](AttemptLog& log) {
       move(log.first_start_ms, log.checkpoint_ms, log.progress_ms, log.paused_at_ms,
            log.resumed_at_ms, log.lent_at_ms, log.outcome_ms, log.completing_ms, log.restored_ms,
-           log.stopping_ms);
+           log.stopping_ms, log.assumed_ms);
       move_gpu_usage(&log.gpu_usage);
       for (Attempt& attempt : log.earlier) {
         move(attempt.placed_ms, attempt.start_ms, attempt.end_ms, attempt.checkpoint_ms);

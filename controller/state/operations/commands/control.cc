@@ -27,6 +27,7 @@
 #include "controller/state/operations/jobs/attempts/recovery.h"
 #include "controller/state/operations/jobs/steps/steps.h"
 #include "controller/state/operations/jobs/admission/total_gpus.h"
+#include "controller/state/operations/jobs/attempts/signals.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/operations/site/queues.h"
@@ -112,11 +113,7 @@ Verdict signal(const Request& request, const Tasks& of) {
   // Steps are told by control_steps; tasks without a script are what steps are elsewhere.
   if (to == SignalTo::kSteps && !of.job.spec.step && of.job.spec.options->launch != Launch::kTasks)
     return has_steps ? changed() : unchanged(code::kJobHasNoSteps(label(of)));
-  Job& job = own(request, of);
-  ++job.signals;
-  job.signal = static_cast<uint8_t>(request.control.signal);
-  job.signal_to = to == SignalTo::kScript ? to : SignalTo::kAll;
-  request.context.touch(job);
+  send_signal(request.context, own(request, of), request.control.signal, to);
   return changed();
 }
 
@@ -145,9 +142,9 @@ Verdict cancel(const Request& request, Job& job, bool requeue_dropped) {
 Verdict kill(const Request& request, const Tasks& of) {
   if (is_ended(of.job.state))
     return unchanged(code::kJobAlreadyEnded(label(of), name_of(of.job.state)));
-  // One that has not started has nobody to catch it.
-  if (is_event(request) &&
-      !(is_waiting(of.job.state) && request.control.signal_to == SignalTo::kAll))
+  // Before 0.8, a signal for the whole job ended one that was waiting.
+  if (is_event(request) && (request.follows(rule::kPendingSignals) || !is_waiting(of.job.state) ||
+                            request.control.signal_to != SignalTo::kAll))
     return signal(request, of);
   if (is_waiting(of.job.state)) {  // why it waited, it keeps
     Job& job = own(request, of);
@@ -435,16 +432,20 @@ Verdict check_owner(const Request& request, const Tasks& of) {
 Verdict check_room(const Request& request, const Tasks& of) {
   const Job& job = of.job;
   const JobAction action = request.control.action;
+  const Tables& tables = request.context.tables;
+  if (is_event(request) && request.follows(rule::kPendingSignals))
+    return refused(check_room_for_signal(tables, job, request.control.signal_to, label(of)));
   uint64_t more = (of.first > job.id) + (of.first + of.count < job.id + job.tasks);
   if (is_ended(job.state))
     more = action == JobAction::kRequeue || action == JobAction::kRequeueHold;
   else if (more > 0 && action == JobAction::kKill)
     --more;
   if (more == 0) return {};
-  const Tables& tables = request.context.tables;
-  const Result r = check_limits(tables, request.command.who, job.spec.user,
-                                {more, more * tables.jobs.live().weight(job)});
-  return refused_without_why(r);
+  const auto check = action == JobAction::kKill && request.follows(rule::kCancelAtLimit)
+                         ? check_cancel_limits
+                         : check_limits;
+  return refused_without_why(check(tables, request.command.who, job.spec.user,
+                                   {more, more * tables.jobs.live().weight(job)}));
 }
 
 Verdict act_on(const Request& request, const Tasks& of) {

@@ -10,6 +10,7 @@
 #include "controller/state/operations/jobs/attempts/drains.h"
 #include "controller/state/operations/jobs/attempts/epilogs.h"
 #include "controller/state/operations/jobs/attempts/gpu_faults.h"
+#include "controller/state/operations/jobs/attempts/late_results.h"
 #include "controller/state/operations/jobs/attempts/lost_hosts.h"
 #include "controller/state/operations/jobs/attempts/moves.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
@@ -195,6 +196,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   note_return(context, *host);
   host->joined_ms = context.now_ms;
   bring_up(context, *host);
+  for (const Report& report : join.results) correct_assumed_end(context, name, report);
   Result result;
   result.epoch = follow_reboot(context, *host, join, new_boot);
   result.revision = context.index;

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "controller/state/compat/default_grace.h"
 #include "controller/state/operations/commands/hosts.h"
 #include "controller/state/operations/jobs/attempts/attempt_log.h"
 #include "controller/state/operations/jobs/attempts/attempts.h"
@@ -13,10 +14,12 @@
 #include "controller/state/operations/jobs/steps/failed_tasks.h"
 #include "controller/state/operations/jobs/attempts/gpu_faults.h"
 #include "controller/state/operations/jobs/attempts/gpu_usage.h"
+#include "controller/state/operations/jobs/attempts/late_results.h"
 #include "controller/state/operations/jobs/attempts/moves.h"
 #include "controller/state/operations/jobs/attempts/pausing.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
 #include "controller/state/operations/jobs/attempts/restored_attempts.h"
+#include "controller/state/operations/jobs/attempts/signals.h"
 #include "controller/state/operations/jobs/steps/steps.h"
 #include "controller/state/operations/jobs/attempts/unfenced.h"
 #include "controller/state/operations/jobs/attempts/verdicts.h"
@@ -46,7 +49,7 @@ void began_by(Job& job, int64_t latest_ms) {
 // Returns when the script or step ended. If the timestamps disagree with the run time that the worker
 // has measured, a clock was set in between, and the measured time holds.
 int64_t settle_run_time(ApplyContext& context, Job& job, const Report& report) {
-  constexpr int64_t kSlackMs = 2000, kDefaultGraceS = 5;
+  constexpr int64_t kSlackMs = 2000;
   Tables& tables = context.tables;
   const int64_t told_ms =
       time_of(context, report, std::max({job.submit_ms, job.placed_ms, job.start_ms}));
@@ -56,8 +59,8 @@ int64_t settle_run_time(ApplyContext& context, Job& job, const Report& report) {
   const auto ran_ms = static_cast<int64_t>(report.usage.wall_ms);
   // What a stopped script has left running may use the rest of the grace period.
   const bool stopped = report.outcome == JobState::kKilled || report.outcome == JobState::kTimeout;
-  const int64_t grace_ms =
-      stopped ? std::max<int64_t>(job.spec.recovery->grace_s, kDefaultGraceS) * 1000 : 0;
+  const uint32_t grace_s = std::max(job.spec.recovery->grace_s, default_grace_s(tables.version));
+  const int64_t grace_ms = stopped ? int64_t{grace_s} * 1000 : 0;
   const int64_t excess_ms = told_ms - job.start_ms - ran_ms;
   // A restore dates an unreported start at the placement. A prolog may lie in between.
   const bool start_is_guessed = is_restored(job) && job.start_ms == job.placed_ms;
@@ -280,7 +283,7 @@ void apply_report(ApplyContext& context, const std::string& host, const Report& 
       return record_verdict(context, job, report, time_of(context, report, job.start_ms));
     case NotifyKind::kLeasePause: return;
     case NotifyKind::kChkpt: job.usage = report.usage; return context.touch(job);
-    case NotifyKind::kSignalled: return;
+    case NotifyKind::kSignalled: return confirm_signals(job, report);
   }
 }
 
@@ -316,6 +319,7 @@ Result notify(ApplyContext& context, const Command& command, const Notify& notif
     host->outbox_applied = report.outbox_seq;
     if (report.kind == NotifyKind::kFinish || report.kind == NotifyKind::kFail)
       fence_run(context, *host, report.job, report.attempt);
+    correct_assumed_end(context, notify.host, report);
     apply_report(context, notify.host, report);
     apply_site_event(context, *host, report);
   }

@@ -21,7 +21,7 @@ constexpr char kMoved[] =
     "Attempt.checkpointMs Attempt.endMs Attempt.placedMs Attempt.startMs "
     "AttemptLog.checkpointMs AttemptLog.completingMs AttemptLog.firstStartMs AttemptLog.lentAtMs "
     "AttemptLog.outcomeMs AttemptLog.pausedAtMs AttemptLog.progressMs AttemptLog.restoredMs "
-    "AttemptLog.resumedAtMs AttemptLog.stoppingMs AvoidedHosts.untilMs "
+    "AttemptLog.assumedMs AttemptLog.resumedAtMs AttemptLog.stoppingMs AvoidedHosts.untilMs "
     "GpuUsage.lastBusyMs GpuUsage.startMs GpuUsage.warnedMs "
     "Host.drainedMs Host.joinedMs Host.launchDrainEndMs Host.unreachableMs HostLoss.timeMs "
     "HostReboot.issuedMs HostReboot.requestedMs "

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/state/compat/default_grace.h"
 #include "controller/state/operations/site/footprints.h"
 #include "controller/state/tables/tables.h"
 #include "model/accounting/budget.h"
@@ -11,8 +12,6 @@
 
 namespace xce::state {
 namespace {
-
-constexpr int64_t kDefaultGraceS = 5;
 
 // Before 0.5, from the start report to the end of the script.
 int64_t charged_seconds_of_04(const Job& job, bool lost, int64_t end_ms) {
@@ -44,10 +43,10 @@ int64_t held_seconds(const ApplyContext& context, const Job& job, bool lost, int
   const LedgerMeter& meter = context.tables.ledger.meters().at(job.id);
   const int64_t held_s = meter.seconds_until(ledger_time(context.now_ms));
   if (job.spec.time_limit_s == 0) return held_s;
-  const int64_t grace_s = job.spec.recovery->grace_s;
-  const int64_t allowed_s =
-      std::max<int64_t>(job.spec.time_limit_s + (grace_s != 0 ? grace_s : kDefaultGraceS),
-                        meter.seconds_until(meter.spans.back().from));
+  const uint32_t own_s = job.spec.recovery->grace_s;
+  const int64_t grace_s = own_s != 0 ? own_s : default_grace_s(context.tables.version);
+  const int64_t allowed_s = std::max<int64_t>(job.spec.time_limit_s + grace_s,
+                                              meter.seconds_until(meter.spans.back().from));
   if (lost || held_s <= allowed_s) return std::min(held_s, allowed_s);
   const int64_t ran_s =
       meter.seconds_until(ledger_time(last_known_end_ms(context.tables, job, end_ms)));

@@ -86,6 +86,19 @@ Result check_limits(const Tables& tables, const Identity& who, const std::string
   return check_use(tables, who, user, Counted::kJobs, more);
 }
 
+Result check_cancel_limits(const Tables& tables, const Identity& who, const std::string& user,
+                           const JobUse::Use& more) {
+  const JobUse& live = tables.jobs.live();
+  const auto fits = [&more](const JobUse::Use& used, const Limits& limits) {
+    return (limits.jobs == 0 || (used.records + more.records) / 2 <= limits.jobs) &&
+           (limits.bytes == 0 || (used.bytes + more.bytes) / 2 <= limits.bytes);
+  };
+  if ((is_privileged(who) || fits(live.of(user), tables.limits.of(user))) &&
+      fits(live.all(), tables.limits.all()))
+    return {};
+  return check_limits(tables, who, user, more);
+}
+
 Result check_step_limits(const Tables& tables, const Identity& who, const std::string& user,
                          const JobUse::Use& more) {
   if (!tables.follows(rule::kOwnLimitsOfSteps)) return check_limits(tables, who, user, more);

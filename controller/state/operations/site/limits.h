@@ -18,6 +18,11 @@ struct ApplyContext;
 Result check_limits(const Tables& tables, const Identity& who, const std::string& user,
                     const JobUse::Use& more);
 
+// The same for the records into which a cancellation divides an array. They may fill twice the
+// limits, so that a user who has reached them can still cancel tasks.
+Result check_cancel_limits(const Tables& tables, const Identity& who, const std::string& user,
+                           const JobUse::Use& more);
+
 // The same for steps, which are compared with the limits on their own. Otherwise, a full queue
 // would make the jobs that already run fail.
 Result check_step_limits(const Tables& tables, const Identity& who, const std::string& user,

@@ -27,6 +27,7 @@ bool is_out_of_time(const Job& job) {
 
 void begin_attempt(ApplyContext& context, Job& job) {
   if (!job.attempts->avoided.empty()) context.tables.jobs.set_avoided(job, {});
+  if (job.attempts->assumed_ms != 0) clear_attempt(job);
   job.by_verdict = context.tables.follows(rule::kVerdicts) && knows_verdicts(context.tables, job);
   if (!is_expedited(job.spec)) return;
   uint32_t lease_ms = 0;
@@ -66,6 +67,10 @@ void clear_attempt(Job& job) {
     log.lease_ms = log.notice_s = 0;
     log.restored_ms = 0;
     log.restored_signals = 0;
+    log.pending_signals.clear();
+    log.assumed_ms = 0;
+    log.assumed_allocs.clear();
+    log.disturbed = false;
     log.paused_at_ms = log.resumed_at_ms = log.lent_at_ms = 0;
     log.suspended_ms = 0;
     log.lent_cpus.clear();

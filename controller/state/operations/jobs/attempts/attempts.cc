@@ -14,6 +14,7 @@
 #include "controller/state/operations/jobs/attempts/epilogs.h"
 #include "controller/state/operations/jobs/attempts/gpu_faults.h"
 #include "controller/state/operations/jobs/attempts/gpu_usage.h"
+#include "controller/state/operations/jobs/attempts/late_results.h"
 #include "controller/state/operations/jobs/attempts/moves.h"
 #include "controller/state/operations/jobs/attempts/notices.h"
 #include "controller/state/operations/jobs/attempts/outages.h"
@@ -40,8 +41,8 @@
 namespace xce::state {
 namespace {
 
-bool grants_grace(const Job& job) {
-  return job.spec.recovery->grace_s != 0 && job.desired == Desired::kKill && job.kill_signal == 0;
+bool grants_grace(const Tables& tables, const Job& job) {
+  return steps_have_grace(tables, job) && job.desired == Desired::kKill && job.kill_signal == 0;
 }
 
 // Whether the attempt is being stopped for a GPU (gpu_faults.h), before its script has ended.
@@ -65,7 +66,7 @@ bool waits_for_steps(const Tables& tables, const Job& job) {
   const IdSet& steps = tables.jobs.steps_of(job.id);
   if (steps.empty()) return false;
   if (keeps_hosts(job)) return true;
-  return grants_grace(job) && std::any_of(steps.begin(), steps.end(), [&tables](JobId id) {
+  return grants_grace(tables, job) && std::any_of(steps.begin(), steps.end(), [&tables](JobId id) {
            const Job& step = *tables.jobs.find(id);
            return has_hosts(step.state) && is_reachable(tables, step.allocs.front().host);
          });
@@ -79,6 +80,23 @@ bool stop_reached_a_step(const JobTable& jobs, const Job& job) {
     return step.spec.step->attempt == job.attempt && step.attempts->stop == job.attempts->stop &&
            (step.state == JobState::kKilled || has_hosts(step.state));
   });
+}
+
+// Whether the script has exited after a verdict, but without a signal from its shepherd. Only a
+// notice of preemption allows that.
+bool exited_in_notice(const Tables& tables, const Job& job, const ScriptEnd& end) {
+  return tables.follows(rule::kUndisturbedNotice) && job.attempts->stopping_ms != 0 &&
+         (end.outcome == JobState::kCompleted || end.outcome == JobState::kFailed);
+}
+
+// Such a script keeps its result, unless it may have exited because of what its steps got. They get
+// SIGTERM when the notice begins, and are stopped as soon as the controllers end it.
+void settle_exit_in_notice(Job& job, ScriptEnd* end) {
+  const AttemptLog& log = job.attempts;
+  if (log.notice_s != 0 && !log.disturbed)
+    edit_attempts(job, [](AttemptLog& edited) { edited.stopping_ms = 0; });
+  else if (end->why != Why::kMemory && end->why != Why::kProcesses)
+    *end = {JobState::kKilled, Why::kNone, end->time_ms, {}};
 }
 
 // Whether the script ended on its own before the controllers' order to stop it arrived. A worker
@@ -270,6 +288,8 @@ void record_attempt(const Tables& tables, Job& job) {
 }
 
 void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
+  note_assumed_end(context, job);
+  if (exited_in_notice(context.tables, job, end)) settle_exit_in_notice(job, &end);
   const bool lost_step =
       ended_after_lost_step(context.tables.jobs, job, end.time_ms, end.before_stop);
   // Its worker would have reported the same if the order had arrived in time.
@@ -321,14 +341,18 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
       log.outcome_reason = code::kStepOutOfMemory();
   });
   context.unsettled.insert(job.id);
-  if (!unconfirmed && job.spec.recovery.empty()) return;  // as with most jobs: it is over
+  const bool stops_steps = context.tables.follows(rule::kOneGracePeriod) &&
+                           job.attempts->stop != StopCause::kNone &&
+                           !context.tables.jobs.steps_of(job.id).empty();
+  if (!unconfirmed && !stops_steps && job.spec.recovery.empty())
+    return;  // as with most: it is over
   if (stop == StopCause::kNone) {
     job.desired = Desired::kKill;
     job.kill_signal = timed_out ? 0 : kSigkill;
     job.reason = unconfirmed ? code::kCheckingForLostHost() : code::kWaitingForStepsToEnd();
     if (may_blame_gpu) job.reason = code::kCheckingForFailedGpu();
   }
-  if (!grants_grace(job)) job.kill_signal = kSigkill;
+  if (!grants_grace(context.tables, job)) job.kill_signal = kSigkill;
   context.touch(job);
   stop_steps(context, job);
   if (unconfirmed) blame_unreachable_host(context, job);
@@ -392,8 +416,10 @@ void finish_attempt(ApplyContext& context, Job& job) {
   record_attempt(context.tables, job);
   job.why = hold;
   const bool automatic = !requested || job.attempts->stop == StopCause::kPreempted;
+  const Job ended = job;
   wait_again(context, job,
              restart.reason.empty() ? code::kRequeuedAfter(end.reason) : restart.reason);
+  if (automatic) keep_assumption(ended, job);
   edit_attempts(job, [&](AttemptLog& log) {
     log.kept_hosts = kept_hosts;
     log.expedited_ms = expedited_ms;

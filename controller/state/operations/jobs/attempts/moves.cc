@@ -67,7 +67,7 @@ void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
   context.tables.count_progress(job.allocs.size());
   hold_racks(context.tables, job);
   jobs.set_state(job, JobState::kStarting);
-  ++job.attempt;
+  job.attempt += 1 + kRestoreAttempts * std::exchange(job.restores, 0);
   if (context.tables.follows(rule::kChargeFromPlacement)) job.placed_ms = context.now_ms;
   if (context.tables.follows(rule::kOneBehavior)) job.slurm_rules = true;  // see upgrade_0_8.h
   job.desired = Desired::kRun;
@@ -229,7 +229,8 @@ void wait_again(ApplyContext& context, Job& job, CodedText reason) {
   job.usage = Usage{};
   job.stdout_file.clear();
   job.stderr_file.clear();
-  if (is_restored(job)) job.attempt += kRestoreAttempts;  // the lost cluster may have used the next
+  // Before 0.8, a restore left it to this to skip the numbers that the lost cluster may have used.
+  if (is_restored(job) && job.restores == 0) job.attempt += kRestoreAttempts;
   clear_attempt(job);
   context.touch(job);
 }

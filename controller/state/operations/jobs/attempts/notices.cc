@@ -5,6 +5,7 @@
 
 #include "controller/state/operations/jobs/attempts/drains.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
+#include "controller/state/operations/jobs/attempts/signals.h"
 #include "controller/state/operations/jobs/attempts/stopping.h"
 #include "model/codes/pools.h"
 
@@ -28,18 +29,11 @@ CodedText reason_of_notice(const ApplyContext& context, const Host& host) {
                                notice.arguments().empty() ? notice.text() : notice.arguments()[0]));
 }
 
-void send_warning(ApplyContext& context, Job& to, uint32_t signal, SignalTo part) {
-  ++to.signals;
-  to.signal = static_cast<uint8_t>(signal);
-  to.signal_to = part == SignalTo::kScript ? part : SignalTo::kAll;
-  context.touch(to);
-}
-
 // The same processes get the signal as before the job's time limit.
 void warn_job(ApplyContext& context, Job& job) {
   const SignalTo to = job.spec.options->warn_to;
   if (to != SignalTo::kSteps || job.spec.options->launch == Launch::kTasks)
-    send_warning(context, job, job.spec.warn_signal, to);
+    send_signal(context, job, job.spec.warn_signal, to);
   if (to != SignalTo::kScript) warn_steps(context, job, job.spec.warn_signal);
 }
 
@@ -49,7 +43,7 @@ void warn_steps(ApplyContext& context, const Job& job, uint32_t signal) {
   const IdSet steps = context.tables.jobs.steps_of(job.id);
   for (const JobId id : steps)
     if (Job& step = context.tables.jobs.at(id); has_hosts(step.state))
-      send_warning(context, step, signal, SignalTo::kAll);
+      send_signal(context, step, signal, SignalTo::kAll);
 }
 
 void give_notice(ApplyContext& context, Host& host, const std::string& notice) {

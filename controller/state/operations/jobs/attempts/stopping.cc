@@ -12,6 +12,10 @@
 
 namespace xce::state {
 
+bool steps_have_grace(const Tables& tables, const Job& job) {
+  return tables.follows(rule::kOneGracePeriod) || job.spec.recovery->grace_s != 0;
+}
+
 StopCause stop_cause(const Tables& tables, const Job& job) {
   if (job.attempts->stop != StopCause::kNone) return job.attempts->stop;
   if (job.desired != Desired::kKill || script_has_ended(job)) return StopCause::kNone;
@@ -46,7 +50,7 @@ void stop_steps(ApplyContext& context, const Job& job) {
 void stop_steps_with_script(ApplyContext& context, const Job& job) {
   const bool at_once = job.kill_signal == kSigkill || job.attempts->stop == StopCause::kCancelled;
   if (job.attempts->notice_s == 0 && !is_out_of_time(job) &&
-      (job.spec.recovery->grace_s != 0 || (at_once && job.attempts->stopping_ms != 0)))
+      (steps_have_grace(context.tables, job) || (at_once && job.attempts->stopping_ms != 0)))
     stop_steps(context, job);
 }
 

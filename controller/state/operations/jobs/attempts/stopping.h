@@ -11,6 +11,8 @@ namespace xce::state {
 
 inline constexpr uint8_t kSigkill = 9;
 
+// Whether the job's steps have its grace period too, so that they may outlive its script.
+bool steps_have_grace(const Tables& tables, const Job& job);
 // Why the job's attempt is being stopped, also if an older release gave the order.
 StopCause stop_cause(const Tables& tables, const Job& job);
 // Orders the steps of a job to stop, with the job's signal and cause. It does nothing while the job

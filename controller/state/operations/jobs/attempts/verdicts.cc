@@ -33,6 +33,17 @@ void stop_for_host(ApplyContext& context, Job& job, const std::string& named) {
   });
 }
 
+// The step of a job's ssh logins gets no signal.
+void begin_notice(ApplyContext& context, Job& job) {
+  warn_steps(context, job, SIGTERM);
+  if (!context.tables.follows(rule::kUndisturbedNotice)) return;
+  for (const JobId id : context.tables.jobs.steps_of(job.id)) {
+    const Job& step = *context.tables.jobs.find(id);
+    if (has_hosts(step.state) && step.spec.options->launch != Launch::kHold)
+      return edit_attempts(job, [](AttemptLog& log) { log.disturbed = true; });
+  }
+}
+
 // See earliest_timeout_s(). A step may know of a raise that the script's host has missed.
 void let_steps_time_out(ApplyContext& context, const Job& job) {
   for (const JobId id : context.tables.jobs.steps_of(job.id)) {
@@ -57,7 +68,7 @@ void record_verdict(ApplyContext& context, Job& job, const Report& report, int64
     if (report.stop_cause == StopCause::kTimeLimit) stop_at_time_limit(context, job);
     if (report.stop_cause == StopCause::kHostLost) stop_for_host(context, job, report.stop_host);
   }
-  if (job.attempts->notice_s != 0) return warn_steps(context, job, SIGTERM);
+  if (job.attempts->notice_s != 0) return begin_notice(context, job);
   let_steps_time_out(context, job);
   if (job.desired == Desired::kKill)  // a restore may have lost the order
     stop_steps_with_script(context, job);
