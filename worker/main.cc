@@ -93,6 +93,7 @@ HostAttrs host_attrs(const Options& options, uint64_t worker, const Processors* 
   host.boot_id = boot_id();
   host.cpus = options.cpus;
   host.memory_mb = options.memory_mb;
+  host.memory_per_cpu_mb = static_cast<uint32_t>(options.memory_per_cpu_mb);
   host.features = options.features;
   host.own_location = options.location;
   host.has_prolog = !options.prolog.empty();
@@ -200,7 +201,6 @@ JobSettings job_settings(const Options& options) {
   settings.limit_memory = options.limit_memory;
   settings.max_processes = options.max_processes;
   settings.processes_per_extra_cpu = options.processes_per_extra_cpu;
-  settings.memory_per_cpu_mb = static_cast<uint64_t>(options.memory_per_cpu_mb);
   settings.no_new_privs = options.no_new_privs;
   if (options.visible_devices == "uuids") settings.gpu_names = GpuNames::kUuids;
   settings.container_runtime = options.container_runtime;

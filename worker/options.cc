@@ -25,7 +25,6 @@
 namespace xce::worker {
 namespace {
 
-constexpr int64_t kLeastMemoryMb = 512;
 constexpr size_t kMaxFeatureBytes = 64;
 constexpr char kAbout[] =
     "The XCE worker: runs jobs on this host.\n"
@@ -227,8 +226,9 @@ ParsedOptions parse_options(int argc, char** argv) {
                  "maximum number of processes and threads per job; 0 means no limit; default: "
                  "4096, plus 512 for each of the job's CPUs after the first");
   app.add_option("--memory-per-cpu-mb", o.memory_per_cpu_mb,
-                 "memory limit per CPU, in MiB, for jobs that do not request memory; 0 means no "
-                 "limit; default: the host's memory per CPU, but at least 512")
+                 "memory per CPU, in MiB, of jobs for which neither the request nor the queue "
+                 "names any; 0: they have no limit and reserve none; default: the host's memory "
+                 "per CPU, or 0 with --no-limit-memory")
       ->check(expecting(CLI::NonNegativeNumber, "0 or more"));
   app.add_option("--jobs-as", o.jobs_as,
                  "run all jobs as this user, regardless of who submitted them");
@@ -315,9 +315,11 @@ ParsedOptions parse_options(int argc, char** argv) {
   }
   if (o.cpus == 0) o.cpus = own_cpus();
   if (o.memory_mb == 0) o.memory_mb = own_memory_mb() - o.reserved_memory_mb;
-  if (o.memory_per_cpu_mb < 0)
-    o.memory_per_cpu_mb =
-        std::max(kLeastMemoryMb, static_cast<int64_t>(o.memory_mb / std::max(o.cpus, 1u)));
+  if (o.memory_per_cpu_mb < 0) {
+    const uint64_t share_mb = std::max<uint64_t>(o.memory_mb / std::max(o.cpus, 1u), 1);
+    o.memory_per_cpu_mb = o.limit_memory ? static_cast<int64_t>(share_mb) : 0;
+  }
+  o.memory_per_cpu_mb = std::min<int64_t>(o.memory_per_cpu_mb, UINT32_MAX);
   if (o.shepherd.empty()) o.shepherd = find_shepherd();
   o.check_report = settings_check_report(app);
   parsed.run = true;

@@ -44,6 +44,12 @@ TEST(Options, MemoryIsReservedForTheSystem) {
   EXPECT_EQ(parse({"--reserved-memory-mb", "10", "--memory-mb", "10"}).exit_status, 2);
 }
 
+TEST(Options, DefaultMemoryLetsEveryCpuBeUsed) {
+  EXPECT_EQ(parse({"--cpus", "8", "--memory-mb", "1000"}).options.memory_per_cpu_mb, 125);
+  EXPECT_EQ(parse({"--no-limit-memory"}).options.memory_per_cpu_mb, 0);
+  EXPECT_EQ(parse({"--memory-per-cpu-mb", "700"}).options.memory_per_cpu_mb, 700);
+}
+
 TEST(Options, Resources) {
   const ParsedOptions parsed =
       parse({"--gres", "gpu:2,license", "--cpus", "8", "--memory-mb", "1000"});

@@ -40,7 +40,7 @@ uint32_t cpus_per_share(const JobSpec& spec) {
 
 // Empty if the job asks for an amount per host.
 std::optional<uint64_t> memory_for(const JobOptions& options, uint64_t shares, uint64_t cpus) {
-  if (options.all_memory) return 0;
+  if (options.all_memory || options.ignore_memory) return 0;
   if (options.memory_per_gpu_mb != 0) return shares * options.memory_per_gpu_mb;
   if (options.memory_per_cpu_mb != 0) return cpus * options.memory_per_cpu_mb;
   return std::nullopt;
@@ -89,6 +89,8 @@ Amounts Amounts::of(const HostAttrs& host) {
   Amounts all{
       host.cpus, host.memory_mb, {}, std::max(host.sockets, 1U), xce::shards_per_gpu(host.gres)};
   all.unique_numbers = has_unique_gpu_numbers(host.gres);
+  all.default_per_cpu_mb = host.memory_per_cpu_mb;
+  all.most_default_mb = std::min(uint64_t{host.cpus} * host.memory_per_cpu_mb, host.memory_mb);
   for (const Gres& g : host.gres) {
     const auto resource = static_cast<uint16_t>(all.gres.size());
     all.gres.push_back(Gres{g.name, g.count});
@@ -134,7 +136,7 @@ size_t Amounts::card_for(const HostNeed& need, size_t held) const {
 }
 
 bool Amounts::fits(const HostNeed& need, size_t held) const {
-  if (need.cpus > cpus || need.memory_mb > memory_mb) return false;
+  if (need.cpus > cpus || memory_mb_for(need) > memory_mb) return false;
   if (need.gres.empty()) return true;
   for (const Gres& g : need.gres)
     if (g.fraction_ppm == 0 && g.count > gres_count(g.name)) return false;
@@ -222,7 +224,7 @@ void Amounts::take(const Alloc& alloc) {
 
 void Amounts::take(const HostNeed& need, size_t held) {
   subtract(&cpus, need.cpus);
-  subtract(&memory_mb, need.all_memory ? memory_mb : need.memory_mb);
+  subtract(&memory_mb, need.all_memory ? memory_mb : memory_mb_for(need));
   if (need.gres.empty()) return;
   for (const Gres& chosen : choose(need, held)) take(chosen);
 }
@@ -242,9 +244,10 @@ HostNeed host_need_of(const JobSpec& spec, uint32_t tasks) {
       {capped<uint32_t>(uint64_t{cpus_per_share(spec)} * tasks), spec.cpus, options.min_cpus, 1U});
   need.memory_mb = memory_for(options, tasks, need.cpus).value_or(spec.memory_mb);
   need.exclusive = spec.exclusive;
-  need.all_memory = options.all_memory;
+  need.all_memory = options.all_memory && !options.ignore_memory;
+  need.default_memory = need.memory_mb == 0 && !options.all_memory && !options.ignore_memory;
   need.whole_host = spec.exclusive && options.whole_hosts;
-  if (need.whole_host) need.memory_per_cpu_mb = options.memory_per_cpu_mb;
+  if (need.whole_host && !options.ignore_memory) need.memory_per_cpu_mb = options.memory_per_cpu_mb;
   if (spec.gres.empty() && options.task_gres.empty() && options.total_gpus.empty()) return need;
   std::vector<Gres> gres = spec.gres;
   for (const Gres& total : options.total_gpus) gres.push_back({total.name, tasks});
@@ -291,8 +294,10 @@ uint32_t tasks_in(const HostNeed& first, const TaskNeed& each, const Amounts& fr
     others = std::min(others, times(there.gres_count(gres.name), gres.count,
                                     count_of_kind(each.gres, gres.name)));
   const uint32_t tasks = static_cast<uint32_t>(others) + 1;
-  if (shards_in(each.gres) == 0) return tasks;
-  return largest(tasks, [&](uint32_t count) {  // on one card
+  // Shards must be on one card, and default memory follows the CPUs.
+  const bool has_default = first.default_memory && there.default_per_cpu_mb != 0;
+  if (shards_in(each.gres) == 0 && !has_default) return tasks;
+  return largest(tasks, [&](uint32_t count) {
     HostNeed all = first;
     add_tasks(each, count, &all);
     return there.fits(all);

@@ -3,6 +3,7 @@
 #ifndef XCE_MODEL_FIT_HOST_NEED_H_
 #define XCE_MODEL_FIT_HOST_NEED_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -24,6 +25,7 @@ struct HostNeed {
   uint32_t memory_per_cpu_mb = 0;  // with `whole_host`: for each CPU of the host
   uint32_t tasks = 1;              // of the job, that run there; or its shares (total_gpus.h)
   uint32_t tasks_per_share = 1;
+  bool default_memory = false;  // it names no memory, and gets what Amounts::memory_mb_for() says
 };
 
 // What each task adds to that, and how many may share a host.
@@ -71,10 +73,19 @@ struct Amounts {
   // Whole GPUs that are taken without numbers, as in a plan, only lower the count in `gres`.
   std::vector<Card> cards = {};
   bool unique_numbers = false;  // a number identifies a card, whatever its resource is called
+  // Of the host: the default memory for each CPU, and for all of them together.
+  uint32_t default_per_cpu_mb = 0;
+  uint64_t most_default_mb = 0;
 
   static Amounts of(const HostAttrs& host);
 
   uint32_t gres_count(std::string_view name) const;  // of all its types
+  // The memory that the need takes here, unless it takes all.
+  uint64_t memory_mb_for(const HostNeed& need) const {
+    if (!need.default_memory || need.memory_mb != 0) return need.memory_mb;
+    if (need.exclusive) return most_default_mb;
+    return std::min(uint64_t{need.cpus} * default_per_cpu_mb, most_default_mb);
+  }
   // The part of a card that the need takes here, also through shards; 0: none.
   uint32_t fraction_ppm_for(const HostNeed& need) const;
   // The place in `cards` for the need's fraction: the fullest card with room, or kNoCard. A job

@@ -179,8 +179,7 @@ ShepherdSpec JobStore::spec_of(const Job& job, const std::optional<UserOnHost>& 
   spec.container_runtime = settings_.container_runtime;
   spec.container_dir = settings_.container_dir;
   if (held.memory_mb != 0) to.memory_mb = held.memory_mb;
-  if (to.memory_mb == 0) to.memory_mb = settings_.memory_per_cpu_mb * held.cpus;
-  if (!settings_.limit_memory) to.memory_mb = 0;
+  if (!settings_.limit_memory || to.options->soft_memory) to.memory_mb = 0;
   if (to.step != nullptr) {  // what is its job's, is its own
     spec.job.array_id = to.step->array_id;
     spec.job.array_index = to.step->array_index;

@@ -26,7 +26,6 @@ struct JobSettings {
   std::vector<std::string> cgroups;  // parents for the jobs' control groups
   bool limit_cpus = false;           // to what they asked for, where a control group can
   uint32_t max_processes = 0;        // of a job at once; 0: any
-  uint64_t memory_per_cpu_mb = 0;    // for jobs that did not ask for memory; 0: any
   bool limit_memory = true;
   bool no_new_privs = false;                  // set-user-id programs give them nothing
   std::string pam_service;                    // of a session around each job; "": none

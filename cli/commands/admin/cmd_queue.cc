@@ -135,6 +135,8 @@ std::string sheet_of(const Queue& queue) {
     per_cpu += (per_cpu.empty() ? "" : ", ") + exact_memory_words(queue.max_memory_per_cpu_mb) +
                " at most";
   if (!per_cpu.empty()) sheet.line("Memory per CPU", per_cpu);
+  if (queue.ignore_memory || queue.soft_memory)
+    sheet.line("Memory", queue.ignore_memory ? "neither reserved nor limited" : "not limited");
   sheet.line("Preemptible", queue.preemptible ? "yes, by queues of higher priority" : "no");
   if (queue.min_run_s != 0) sheet.line("Minimum run time", time_words(queue.min_run_s));
   if (queue.exclusive) sheet.line("Exclusive", "each job gets whole hosts");

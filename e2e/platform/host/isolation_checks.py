@@ -101,8 +101,8 @@ def reserved_memory(host: Host) -> None:
     total_mb = int(host.sh("awk '/MemTotal/ { print int($2 / 1024) }' /proc/meminfo"))
     host.configure()
     expect(int(host.sh(f"cat {JOBS_CGROUP}/memory.max")), (total_mb - 256) << 20)
-    host.configure(reserved_memory_mb=total_mb - 100)
-    # The job requests no memory, so its own limit is the default of 512 MiB.
+    host.configure(reserved_memory_mb=total_mb - 100, memory_per_cpu_mb=0)
+    # The job requests no memory, and this host gives it no limit of its own.
     record = host.ended(host.submit(HOG, memory_mb=None))
     expect_in("ran out of memory", record["reason"])
     expect(host.record()["memory_mb"], 100)

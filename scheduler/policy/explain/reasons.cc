@@ -88,6 +88,7 @@ struct Survey {  // of the usable hosts
   const HostSlot* kept_host = nullptr;    // that host
   Amounts largest;                        // totals, each the largest of any usable host
   Amounts largest_free;                   // of capable hosts
+  uint64_t least_memory_mb = UINT64_MAX;  // that the job takes on any of them
   bool needs_card = false, has_card = false;  // for its fraction or its shards
 };
 
@@ -148,6 +149,7 @@ Survey survey(const HostPool& pool, const Demand& asks, const Where& where, int6
     if (could == 0) continue;
     ++s.capable;
     s.capable_tasks += could;
+    s.least_memory_mb = std::min(s.least_memory_mb, host.total.memory_mb_for(need));
     if (!host.idle() && !host.runs_jobs()) ++s.fenced;
     raise_free(&s.largest_free, host, need, now_ms, until_ms);
     if (host.total.fraction_ppm_for(need) != 0) {
@@ -224,8 +226,9 @@ CodedText busy_words(const Survey& s, const Demand& asks) {
   if (need.exclusive) return code::kWaitingForIdleHost();
   if (need.cpus > s.largest_free.cpus)
     return code::kWaitingForCpus(need.cpus, s.largest_free.cpus, plural_suffix(need.cpus));
-  if (need.memory_mb > s.largest_free.memory_mb) {
-    return code::kWaitingForMemory(exact_memory_text(need.memory_mb),
+  if (const uint64_t memory_mb = s.capable != 0 ? s.least_memory_mb : need.memory_mb;
+      memory_mb > s.largest_free.memory_mb) {
+    return code::kWaitingForMemory(exact_memory_text(memory_mb),
                                    available_memory_text(s.largest_free.memory_mb));
   }
   for (size_t i = 0; i < need.gres.size(); ++i) {

@@ -121,7 +121,8 @@ int32_t GpuMix::loss(const Amounts& free, const fit::HostNeed& need) const {
   const double before_ppm = value_ppm(room, free);
 
   room.cpus = need.exclusive ? 0 : room.cpus - need.cpus;
-  room.memory_mb = need.all_memory ? 0 : room.memory_mb - static_cast<double>(need.memory_mb);
+  room.memory_mb =
+      need.all_memory ? 0 : room.memory_mb - static_cast<double>(free.memory_mb_for(need));
   if (card == kNoCard) {
     room.whole_gpus -= std::min<uint64_t>(room.whole_gpus, gpus_in(need.gres));
   } else if (rest_of_card != kNoCard) {

@@ -53,6 +53,7 @@ uint64_t gpu_state_of(const HostSlot& host) {
   const Amounts& free = host.free;
   uint64_t hash = mixed(mixed(host.idle() ? 1 : 2, free.memory_mb), free.shards_per_gpu);
   hash = mixed(hash, free.memory_mb == host.total.memory_mb ? 1 : 2);
+  hash = mixed(hash, free.default_per_cpu_mb);
   for (const Gres& g : free.gres) hash = mixed(mixed(hash, fnv1a(g.name)), g.count);
   uint64_t rests = 0;  // in any order
   for (const Card& card : free.cards) {
@@ -392,10 +393,11 @@ HostSlot& HostPool::slot_of(const std::string& name) {
 }
 
 uint32_t HostPool::kind_of(const HostAttrs& host) {
-  std::string text = absl::StrCat(host.cpus, " ", host.memory_mb, " ", host.sockets);
+  std::string text = absl::StrCat(host.cpus, " ", host.memory_mb, " ", host.memory_per_cpu_mb, " ", host.sockets);
   for (const Gres& gres : host.gres) absl::StrAppend(&text, " ", gres.name, "=", gres.count);
   const auto [it, is_new] = kinds_.try_emplace(text, static_cast<uint32_t>(totals_.size()));
   if (is_new) totals_.push_back(Amounts::of(host));
+  has_default_memory_ = has_default_memory_ || host.memory_per_cpu_mb != 0;
   return it->second;
 }
 
@@ -557,7 +559,7 @@ Alloc alloc_from(const Amounts& from, const Need& need, const HostSlot& host) {
   Alloc alloc;
   alloc.host = host.name;
   alloc.cpus = need.exclusive ? host.total.cpus : need.cpus;
-  alloc.memory_mb = need.all_memory ? host.total.memory_mb : need.memory_mb;
+  alloc.memory_mb = need.all_memory ? host.total.memory_mb : host.total.memory_mb_for(need);
   if (!need.gres.empty()) alloc.gres = from.choose(need);
   if (need.whole_host) {
     const uint64_t memory_mb = uint64_t{need.memory_per_cpu_mb} * alloc.cpus;

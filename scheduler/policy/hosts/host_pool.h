@@ -290,6 +290,8 @@ class HostPool : public HostInventory {
   uint32_t most_free_cpus() const { return by_free_.empty() ? 0 : by_free_.rbegin()->free_cpus; }
   // The most memory that a usable host with exactly that many free CPUs has free. One must exist.
   uint64_t most_free_memory_mb(uint32_t free_cpus) const;
+  // Whether any host has ever given memory to jobs that name none.
+  bool has_default_memory() const { return has_default_memory_; }
   // The free room of the usable hosts, without each size that another one covers.
   std::vector<HostSize> largest_free_sizes() const;
   const std::map<std::string, HostSlot, std::less<>>& hosts() const { return hosts_; }
@@ -347,6 +349,7 @@ class HostPool : public HostInventory {
   std::set<std::string> guaranteed_gpu_types_;
   std::map<std::string, uint64_t> prices_micros_;  // by host; none is 0
   bool gpu_jobs_seen_ = false;
+  bool has_default_memory_ = false;
   mutable std::shared_ptr<const GpuMix> shared_gpu_mix_;  // a copy; null: it is out of date
   HostSlot licenses_;
   std::map<std::string, int64_t> licenses_used_;

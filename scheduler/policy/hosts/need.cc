@@ -51,7 +51,7 @@ Part host_group(const JobSpec& part, uint32_t tasks, uint32_t hosts, const std::
   group.queue = queue;
   group.key = absl::StrCat(need.tasks, " ", need.cpus, " ", need.memory_mb, " ",
                            need.memory_per_cpu_mb, " ", need.exclusive, need.all_memory,
-                           need.whole_host, " ", group.features, "\n", part.options->wanted_hosts,
+                           need.whole_host, need.default_memory, " ", group.features, "\n", part.options->wanted_hosts,
                            "\n", queue, "\n");
   for (const Gres& gres : need.gres) absl::StrAppend(&group.key, gres.name, "=", gres.count, ",");
   return group;
@@ -122,7 +122,7 @@ Demand demand_of(const JobSpec& spec, std::optional<Shape>* shape) {
   out.need.grace_s = spec.recovery->grace_s;
   if (!more.parts.empty()) {
     out.need.memory_mb = 0;
-    out.need.all_memory = false;
+    out.need.all_memory = out.need.default_memory = false;
   }
   out.racks = {more.max_racks,       more.segment,              0,
                more.spread_segments, more.consolidate_segments, more.exclusive_racks};

@@ -11,6 +11,7 @@ bool Failures::implies(const Failure& failed, const Demand& asks) {
   const Need &a = asks.need, &b = failed.asks.need;
   if (a.cpus < b.cpus || a.memory_mb < b.memory_mb || asks.nodes < failed.asks.nodes) return false;
   if ((b.exclusive && !a.exclusive) || (b.all_memory && !a.all_memory)) return false;
+  if (b.default_memory && !a.default_memory) return false;
   if (failed.only_there && (asks.terms != failed.asks.terms || a.owner.queue != b.owner.queue))
     return false;
   if (failed.by_racks &&

@@ -188,9 +188,13 @@ Report keep_first(Limit* found) {
   };
 }
 
+bool hosts_decide_memory(const View& view, const ClassKey& key) {
+  return key.need.all_memory || (key.need.default_memory && view.hosts().has_default_memory());
+}
+
 // Whether the resources of a job, or their price, depend on its hosts.
 bool may_get_more(const View& view, const ClassKey& key) {
-  return key.exclusivity() != Exclusivity::kNone || key.need.all_memory ||
+  return key.exclusivity() != Exclusivity::kNone || hosts_decide_memory(view, key) ||
          !key.has_equal_shares() || !key.need.gres.empty() || view.rules().counts_hosts();
 }
 
@@ -315,6 +319,13 @@ Limit limit_on(const View& view, const ClassKey& key, std::vector<Share>* hosts)
 
 namespace {
 
+// Budgets and limits on billing count memory through its weight.
+bool counts_memory(const View& view, const Holder& holder, const Quota& quota) {
+  return quota_limit(quota, &Quota::max_memory_mb) ||
+         quota_limit(quota, &Quota::max_job_memory_mb) || view.budgets(holder) ||
+         !view.rules().gres_limits(holder).empty();
+}
+
 // Whether the limits may let the job start on some hosts but not on others.
 bool limits_depend_on_hosts(const View& view, const ClassKey& key) {
   if (!may_get_more(view, key)) return false;
@@ -328,7 +339,9 @@ bool limits_depend_on_hosts(const View& view, const ClassKey& key) {
     const bool by_name =
         limits_hosts(quota) &&
         view.running().of(holder).jobs_by_host.size() + key.nodes > quota.max_hosts;
-    depends = depends || by_type || by_name || (grows && is_limited(view, holder, quota));
+    const bool by_memory = hosts_decide_memory(view, key) && counts_memory(view, holder, quota);
+    depends =
+        depends || by_type || by_name || by_memory || (grows && is_limited(view, holder, quota));
   });
   return depends;
 }

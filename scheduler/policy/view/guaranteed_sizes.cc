@@ -27,7 +27,7 @@ uint64_t share_ppm(const fit::HostNeed& need, const Amounts& total, bool only_gp
   const uint64_t gpu_ppm = part_ppm != 0 ? part_ppm : gpus_in(need.gres) * kWholeDevicePpm;
   if (only_gpus && gpu_ppm != 0 && !need.exclusive) return gpu_ppm;
   return dominant_ppm(need.exclusive ? total.cpus : need.cpus,
-                      need.all_memory ? total.memory_mb : need.memory_mb, gpu_ppm, total,
+                      need.all_memory ? total.memory_mb : total.memory_mb_for(need), gpu_ppm, total,
                       uses_gpus(need));
 }
 

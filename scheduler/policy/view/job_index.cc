@@ -20,7 +20,7 @@ auto scalars(const ClassKey& k) {
                   k.account, k.qos, k.need.tasks, k.need.all_memory, k.need.whole_host,
                   k.need.memory_per_cpu_mb, k.admin_time_limit, k.requeued.behind_job,
                   k.requeued.time_s, k.other_queue, k.late_s, k.default_time,
-                  k.need.tasks_per_share);
+                  k.need.tasks_per_share, k.need.default_memory);
 }
 
 Position position_of(const ClassKey& key, JobId id) {

@@ -206,6 +206,12 @@ void check_budget(Scene& scene, const Job& job) {
 // Whether only a lack of these hosts has kept the job waiting, for a while.
 bool could_use(const Scene& scene, const JobFacts& waiting, const std::vector<Alloc>& allocs) {
   const JobSpec spec = fit::with_largest_part(waiting.record.spec);
+  for (const Alloc& alloc : allocs) {
+    const auto host = scene.state.hosts().find(alloc.host);
+    if (host != scene.state.hosts().end() &&
+        alloc.memory_mb < uint64_t{spec.cpus} * host->second.attrs.memory_per_cpu_mb)
+      return false;
+  }
   return (waiting.record.why == Why::kResources || waiting.record.why == Why::kPriority) &&
          waiting.changed + 3 * kSecond < scene.world.now() && spec.nodes <= allocs.size() &&
          spec.cpus <= allocs[0].cpus && spec.memory_mb == 0 && spec.gres.empty() &&

@@ -166,6 +166,7 @@ class SystemRun {
       options.attrs.own_location = own_location_of(plan_.setup, i);
       options.attrs.cpus = plan_.setup.cpus;
       options.attrs.memory_mb = kHostMemoryMb;
+      if (i % 2 == 0) options.attrs.memory_per_cpu_mb = kHostMemoryMb / plan_.setup.cpus;
       options.attrs.gres = {{"gpu", kHostGpus}};
       options.reboot = [this, name = options.attrs.name](Index order, const std::string& boot_id) {
         return reboots_.run_program(name, order, boot_id);

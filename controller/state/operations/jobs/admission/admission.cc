@@ -9,6 +9,7 @@
 #include "controller/state/operations/jobs/admission/holds.h"
 #include "controller/state/operations/jobs/admission/mistakes.h"
 #include "controller/state/operations/jobs/admission/part_queues.h"
+#include "controller/state/operations/jobs/admission/queue_memory.h"
 #include "controller/state/operations/jobs/admission/several_queues.h"
 #include "controller/state/operations/jobs/admission/whole_hosts.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
@@ -47,11 +48,14 @@ Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
     if (is_new) respell_names(tables, spec);
   }
   drop_whole_hosts_of_queue(spec);
+  drop_memory_rules_of_queue(spec);
   const bool has_queues = !spec.options->queues.empty();
   Result result = has_queues                   ? admit_to_queues(tables, admission, spec)
                   : fit::has_part_queues(spec) ? admit_to_part_queues(tables, admission, spec)
                                                : admit_to_queue(tables, admission, spec);
-  if (result.status == 0) add_whole_hosts_of_queue(tables, spec);
+  if (result.status != 0) return result;
+  add_whole_hosts_of_queue(tables, spec);
+  add_memory_rules_of_queue(tables, spec);
   return result;
 }
 

@@ -135,6 +135,21 @@ TEST_F(JobLimits, AMovedJobGetsMoreCpusButARunningOneDoesNot) {
   EXPECT_EQ(run(root(), stricter).message.code(), "default_memory_over_maximum");
 }
 
+TEST_F(JobLimits, OnlyAllOfItsQueuesRelaxTheMemoryRulesOfAJob) {
+  QueueControl relaxed{QueueAction::kUpdate};
+  relaxed.queue.name = "small";
+  relaxed.queue.ignore_memory = true;
+  set_changes(bit_of(QueueChange::ignore_memory), &relaxed);
+  ASSERT_EQ(run(root(), relaxed).status, 0);
+  const JobSpec alone = admitted(in_queue("small"));
+  EXPECT_TRUE(alone.options->soft_memory && alone.options->ignore_memory);
+  const JobSpec both = admitted(with([](JobOptions& options) {
+    options.queues = {"small", "gpu"};
+    options.soft_memory = options.ignore_memory = true;
+  }));
+  EXPECT_FALSE(both.options->soft_memory || both.options->ignore_memory);
+}
+
 TEST_F(JobLimits, ABudgetPerJobIsInheritedAndGivesATimeLimit) {
   change("account physics", [](Policy& of) { of.association.job_budgets = {{"cpu", 60}}; });
   EXPECT_EQ(refusal(in_queue("gpu", 4, 15 * 60)), "");

@@ -73,7 +73,8 @@ std::optional<Alloc> StepRoom::offer(const JobSpec& spec, size_t from, size_t to
   if ((step.share == StepShare::kExact || from != to) && task_cpus > all.cpus) return std::nullopt;
   if (step.share == StepShare::kExact) alloc.cpus = static_cast<uint32_t>(task_cpus);
   if (step.share == StepShare::kWhole) alloc.cpus = all.cpus;
-  if (!step.memory_mb.empty()) alloc.memory_mb = step.memory_mb[from];
+  if (!step.memory_mb.empty() && !job_.spec.options->ignore_memory)
+    alloc.memory_mb = step.memory_mb[from];
   if (alloc.cpus > free.cpus || alloc.memory_mb > free.memory_mb) return std::nullopt;
   for (const Gres& gres : all.gres) {
     if (step.gpus.empty() || !is_kind_of(gres.name, "gpu")) alloc.gres.push_back(gres);

@@ -163,6 +163,7 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
   options.command = spec.options->command;
   options.rank_variables = spec.options->rank_variables || job.spec.options->rank_variables;
   options.slurm = spec.options->slurm || job.spec.options->slurm;
+  options.soft_memory = job.spec.options->soft_memory;
   if (has_container(spec.options)) {
     copy_container(spec.options, "", &options);
   } else if (options.launch != Launch::kHold) {
