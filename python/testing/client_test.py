@@ -169,11 +169,6 @@ class ClientTest(ClusterTest):
         self.client.cancel(first)
         self.assertEqual(self.client.jobs("active", array_id=first), [])
 
-    def test_executor_warns_that_a_future_covers_one_task(self):
-        with self.assertLogs("xce", "WARNING") as logs:
-            job = self.executor().run(["true"], array="0-1", work_dir=self.scratch)
-        self.assertIn(f"xce.Client().wait({job.id})", logs.output[0])
-
     def test_without_a_cluster_the_error_ends_with_advice(self):
         [address] = free_addresses(1)
         done = self.cluster.python("import xce; xce.Client()", XCE_MASTERS=address)

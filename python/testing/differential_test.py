@@ -30,6 +30,20 @@ class DifferentialTest(ClusterTest):
         self.assertEqual(done.returncode, -9 if arguments[1] else 0, done.stderr)
         return done.stdout
 
+    def write_program(self, steps):
+        """Returns its directory, and its output with ProcessPoolExecutor."""
+        directory = Path(tempfile.mkdtemp(dir=self.scratch))
+        (directory / "main.py").write_text(programs.source(steps))
+        (directory / "helper.py").write_text(programs.HELPER)
+        expected = self.run_program(directory, "reference", 0, *range(len(steps)))
+        (directory / "ran").write_text("")
+        return directory, expected
+
+    def test_every_kind_of_object_arrives_as_from_a_process_pool(self):
+        directory, expected = self.write_program(programs.EVERY_OBJECT)
+        for mode in ("pool", "key", "key"):
+            self.assertEqual(self.run_program(directory, mode, 0, 0, 1), expected)
+
     @hypothesis.seed(SEED)
     @hypothesis.settings(
         max_examples=PROGRAMS,
@@ -39,12 +53,8 @@ class DifferentialTest(ClusterTest):
     )
     @hypothesis.given(programs.programs, st.sampled_from(["key", "plain", "pool"]), st.data())
     def test_results_are_those_of_a_process_pool(self, steps, mode, data):
-        directory = Path(tempfile.mkdtemp(dir=self.scratch))
-        (directory / "main.py").write_text(programs.source(steps))
-        (directory / "helper.py").write_text(programs.HELPER)
+        directory, expected = self.write_program(steps)
         orders = st.permutations(range(len(steps)))
-        expected = self.run_program(directory, "reference", 0, *range(len(steps)))
-        (directory / "ran").write_text("")
         if mode == "key":  # earlier runs, which are killed after some steps, or end
             for die_after in data.draw(st.lists(st.integers(0, len(steps)), max_size=2)):
                 self.run_program(directory, mode, die_after, *data.draw(orders))

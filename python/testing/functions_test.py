@@ -4,6 +4,7 @@
 import contextlib
 import hashlib
 import io
+import itertools
 import os
 import signal
 import sys
@@ -39,6 +40,16 @@ class MapTest(ClusterTest):
         self.assertEqual(self.tasks("small"), 3)
         self.assertEqual(list(self.executor().map(abs, [])), [])
         self.assertRaises(ValueError, self.executor().map, abs, [1], chunksize=0)
+
+    def test_buffersize_bounds_the_items_that_are_read_ahead(self):
+        executor, items = self.executor(name="buffered"), itertools.count()
+        results = executor.map(abs, items, chunksize=2, buffersize=2)
+        self.assertEqual((self.tasks("buffered"), next(results), next(results)), (2, 0, 1))
+        self.assertEqual((self.tasks("buffered"), next(items)), (3, 6))
+        results.close()
+        self.assertRaises(ValueError, executor.map, abs, [1], buffersize=0)
+        self.assertRaises(TypeError, executor.map, abs, [1], buffersize=2.0)
+        self.assertRaises(ValueError, executor.map, abs, [1], buffersize=1, progress=True)
 
     def test_large_map_has_few_jobs(self):
         results = self.executor(name="large", hold=not FULL).map(abs, range(100_000))

@@ -42,6 +42,25 @@ class FuturesTest(ClusterTest):
         self.assertEqual(self.client.wait(job.id, TIMEOUT_S).state, "KILLED")
         wait_until("its files are deleted", lambda: not self.stored())
 
+    def test_future_of_an_array_covers_all_its_tasks(self):
+        executor = self.executor(work_dir=self.scratch)
+        command = ["sh", "-c", "echo $XCE_ARRAY_INDEX; exit $((XCE_ARRAY_INDEX / 2 * 7))"]
+        failing, good = executor.run(command, array="1-4"), executor.run(command, array="0-1")
+        self.assertEqual((failing.result(TIMEOUT_S), failing.state), (7, "FAILED"))
+        self.assertEqual(failing.output(), "1\n2\n3\n4\n")
+        self.assertEqual(sum(job.tasks for job in self.client.jobs(array_id=failing.id)), 4)
+        self.assertEqual((good.result(TIMEOUT_S), good.state), (0, "COMPLETED"))
+        rows = executor.run(["sh", "-c", "exit $XCE_ROW_CODE"], sheet="NAME,CODE\na,0\nb,5\n")
+        self.assertEqual(rows.result(TIMEOUT_S), 5)
+
+    def test_cancel_kills_all_tasks_of_an_array(self):
+        command = ["sh", "-c", "sleep $((XCE_ARRAY_INDEX * 1000))"]
+        array = self.executor(work_dir=self.scratch).run(command, array="0-5")
+        wait_until("a task has ended", lambda: self.client.jobs("COMPLETED", array_id=array.id))
+        self.wait_until_running(array)
+        self.assertTrue(array.cancel())
+        wait_until("all have ended", lambda: not self.client.jobs("active", array_id=array.id))
+
     def test_cancel_while_the_result_is_loaded_fails_and_harms_no_other_future(self):
         executor = self.executor()
         loading = self.scratch / "loading"

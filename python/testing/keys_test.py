@@ -245,6 +245,26 @@ class KeysTest(ClusterTest):
         """)
         self.assertEqual([self.python(source), self.python(source)], ["True True 5\n"] * 2)
 
+    def test_result_of_a_module_that_was_edited_since_is_reused_only_on_request(self):
+        source = """
+            import sys, xce
+            def area(side):
+                import geometry
+                return geometry.area(side)
+            try:
+                with xce.Executor(key=sys.argv[1], reuse_edited=len(sys.argv) > 2) as executor:
+                    print(executor.submit(area, 5).result(), *executor.map(area, [1, 3]))
+            except xce.Error as error:
+                print(error)
+        """
+        self.write("geometry.py", "from formula import area")
+        self.write("formula.py", "def area(side): return side + side")
+        self.assertEqual(self.script(source, "k"), "10 2 6\n")
+        self.write("formula.py", "def area(side): return side * side")
+        self.assertIn(f"edited {self.scratch}/formula.py. Use", self.script(source, "k"))
+        self.assertEqual(self.script(source, "k", "reuse"), "10 2 6\n")
+        self.assertEqual(self.script(source, "new"), "25 1 9\n")
+
     def test_failed_job_stays_failed_until_it_is_requeued(self):
         read = (self.scratch / "input").read_text
         job = self.executor(key="k").submit(read)

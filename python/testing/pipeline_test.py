@@ -8,37 +8,22 @@ import unittest
 
 from fixture import TIMEOUT_S, ClusterTest, wait_for_file, wait_until, xce
 
-LOADED_HERE = []
-
-
-class Traced:
-    """Records that it was unpickled."""
-
-    def __init__(self, size):
-        self.data = bytes(size)
-
-    def __setstate__(self, state):
-        LOADED_HERE.append(1)
-        vars(self).update(state)
-
 
 class PipelineTest(ClusterTest):
     def dependencies(self, job):
         found = self.client.job(job.id, whole_array=False).fields["dependencies"]
         return [(each["kind"], each["job_id"]) for each in found]
 
-    def test_future_is_a_dependency_and_its_value_bypasses_the_client(self):
-        LOADED_HERE.clear()
+    def test_future_is_a_dependency_and_stands_for_its_value(self):
         with self.executor() as executor:
             for size in (1, 1 << 20):
-                first = executor.options(hold=True).submit(Traced, size)
-                second = executor.submit(lambda x: len(x["a"][0].data), x={"a": [first]})
+                first = executor.options(hold=True).submit(bytes, size)
+                second = executor.submit(lambda x: len(x["a"][0]), x={"a": [first]})
                 self.assertEqual(self.dependencies(second), [("afterok", first.id)])
                 self.cluster.xce("release", first.id)
                 self.assertEqual(second.result(TIMEOUT_S), size)
-            third = executor.submit(lambda: len(first.data))
-        self.assertEqual((third.result(), LOADED_HERE), (1 << 20, []))
-        self.assertEqual((len(first.result().data), LOADED_HERE), (1 << 20, [1]))
+            third = executor.submit(lambda: len(first))
+        self.assertEqual((third.result(), cf.Future.result(first)), (1 << 20, bytes(1 << 20)))
         self.assertIs(first.result(), first.result())
 
     def test_files_last_as_long_as_their_futures(self):

@@ -7,6 +7,7 @@ of statements that touch what calls could wrongly share, and return what they sa
 from __future__ import annotations
 
 import dataclasses
+import sys
 import textwrap
 
 from hypothesis import strategies as st
@@ -24,10 +25,20 @@ _OBJECT_STATEMENTS = [
     "seen.append(pickle.loads(pickle.dumps(Point(x, fibonacci))).x)",
     "seen.append((os.environ.get('flavor'.upper()), os.path.basename(os.getcwd())))",
     "seen.append(len(bytes(70_000)) if x != 1 else bytes(70_000))",
+    "seen.append([Pair(x, 2), Pair(1, x).second(), hasattr(Pair(1, 2), '__dict__')])",
     "if x == 2: raise Odd(x, 'two')",
     "if x == 3: sys.exit(x - 3)",
     "if x == 'a': {}[x]",
 ]
+_NEW_SYNTAX = ""
+if sys.version_info >= (3, 15):
+    _NEW_SYNTAX = (
+        "lazy import xml.dom\nlazy from colorsys import rgb_to_hls\nNONE = sentinel('NONE')"
+    )
+    _OBJECT_STATEMENTS += [
+        "seen.append([xml.dom.XML_NAMESPACE, rgb_to_hls(1, 0, 0)])",
+        "seen.append([NONE, extra.get('none', NONE) is NONE])",
+    ]
 # These leave state in a process, so the reference makes each call in a new pool.
 _PROCESS_STATEMENTS = [
     "HISTORY.append(x); seen.append(len(HISTORY))",
@@ -46,7 +57,8 @@ def count():
     return len(calls)
 """
 _START = """\
-import concurrent.futures, dataclasses, enum, functools, os, pickle, signal, sys, zlib
+import asyncio, concurrent.futures, dataclasses, enum, functools, multiprocessing
+import os, pickle, signal, sys, zlib
 import helper
 TOP = os.getcwd()
 UNIT, HISTORY, SHARED = 1, [], []
@@ -59,6 +71,11 @@ class Point:
     y: object
     made = 0
     def scaled(self): return UNIT
+class Pair:
+    __slots__ = ("first", "__second")
+    def __init__(self, first, second): self.first, self.__second = first, second
+    def second(self): return self.__second
+    def __repr__(self): return f"Pair({show(self.first)}, {show(self.__second)})"
 class Odd(Exception):
     pass
 @functools.lru_cache(maxsize=None)
@@ -71,11 +88,15 @@ def show(value):
         return type(value).__name__, value.args, isinstance(value, Odd)
     if isinstance(value, Point):
         return "Point", show(value.x), show(value.y), value.scaled()
+    if type(value).__name__ == "sentinel":
+        return value, value is NONE
     if isinstance(value, (list, tuple)):
         return [show(part) for part in value]
     return len(value) if isinstance(value, bytes) else value
+async def awaited(future):
+    return await asyncio.wrap_future(future)
 def outcome(future):
-    return future.exception() or future.result()
+    return future.exception() or asyncio.run(awaited(future))
 def until_failure(results):
     try:
         yield from results
@@ -93,7 +114,8 @@ def enter(unit, flavor, directory):
 def reference(number, function, items, how, chunksize, stateful):
     tags = [f"{number}.{i}" for i in range(len(items))]
     def results(function, tags, items):
-        with concurrent.futures.ProcessPoolExecutor(2 - stateful) as pool:
+        fork = multiprocessing.get_context("fork")
+        with concurrent.futures.ProcessPoolExecutor(2 - stateful, fork) as pool:
             if how == "map" and not stateful:
                 return list(until_failure(pool.map(function, tags, items)))
             return [outcome(pool.submit(function, *call)) for call in zip(tags, items)]
@@ -106,12 +128,15 @@ def reference(number, function, items, how, chunksize, stateful):
             for tag, x in zip(tags, found)
         ]
     failed = [i for i, each in enumerate(found) if isinstance(each, BaseException)]
-    return found[: failed[0] + 1] if how == "map" and failed else found
+    return found[: failed[0] + 1] if how in ("map", "buffered") and failed else found
 
 def on_cluster(number, function, items, how, chunksize, stateful):
     tags = [f"{number}.{i}" for i in range(len(items))]
     if how == "map":
         return until_failure(executor.map(function, tags, items, chunksize=chunksize))
+    if how == "buffered":
+        results = executor.map(function, tags, items, chunksize=chunksize, buffersize=2)
+        return list(until_failure(results))
     if how == "survive":
         return executor.map(function, tags, items, chunksize=chunksize, return_exceptions=True)
     if how == "submit":
@@ -153,11 +178,15 @@ _STEPS = st.builds(
         st.sampled_from(_OBJECT_STATEMENTS + _PROCESS_STATEMENTS), min_size=1, max_size=5
     ),
     items=st.lists(st.sampled_from(_ITEMS), max_size=6),
-    how=st.sampled_from(["map", "survive", "futures", "submit", "chain"]),
+    how=st.sampled_from(["map", "buffered", "survive", "futures", "submit", "chain"]),
     chunksize=st.sampled_from([None, 1, 2, 3, 100]),
     context=st.tuples(st.integers(1, 2), st.sampled_from("uv"), st.sampled_from("de")),
 )
 programs = st.lists(_STEPS, min_size=1, max_size=3)
+# A short run of random programs may miss a statement.
+EVERY_OBJECT = [
+    Step(_OBJECT_STATEMENTS, ["1", "2"], how, None, (1, "u", "d")) for how in ("chain", "buffered")
+]
 
 
 def source(steps: list[Step]) -> str:
@@ -165,7 +194,7 @@ def source(steps: list[Step]) -> str:
 
     MODE is "reference", "plain", "key" or "pool". Each call adds a line to the file `ran`.
     """
-    parts, table = [_START], []
+    parts, table = [_NEW_SYNTAX, _START], []
     for number, step in enumerate(steps):
         body = "\n".join(["note(tag)", "seen = []", *step.statements, "return seen"])
         parts.append(f"def f{number}(extra, tag, x, default=[]):\n{textwrap.indent(body, '    ')}")

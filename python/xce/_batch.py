@@ -60,16 +60,16 @@ class Batch:
         name: str,
         notes: Mapping[str, Any],
         sizes: Sequence[int] = (),
-        write: Callable[[Path], None] = lambda _: None,
+        write: Callable[[Path], Mapping[str, Any]] = lambda _: {},
     ) -> Batch:
-        """Has `write` fill the directory, unless another process with the same key is faster."""
+        """Has `write` fill the directory and add notes, unless another process is faster."""
         directory = workspace.calls / name
         manifest = {"format": _FORMAT, "submit_key": workspace.new_submit_key(), **notes}
         manifest["sizes"] = list(sizes)
         partial = workspace.calls / f"partial-{uuid.uuid4().hex}" if workspace.keyed else directory
         partial.mkdir(mode=0o700)
         try:
-            write(partial)
+            manifest.update(write(partial))
             if workspace.keyed:
                 with replacing(partial / "manifest") as out:
                     out.write(json.dumps(manifest).encode())
@@ -81,7 +81,7 @@ class Batch:
             raise
         return Batch(workspace, directory, manifest)
 
-    def upgrade(self, write: Callable[[Path], None]) -> None:
+    def upgrade(self, write: Callable[[Path], object]) -> None:
         """Adds today's files to a batch of release 0.4 that may still need to submit a job."""
         tasks = range(len(self.sizes))
         if "format" in self.manifest or not any(self.file(i, "call").exists() for i in tasks):

@@ -11,12 +11,13 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from xce import _edits
 from xce import _host_records as records
 from xce._errors import log
 from xce._host_loader import Parts
 from xce._host_pickler import Dumper
 from xce._inputs import Inputs
-from xce._snapshot import Snapshots
+from xce._snapshot import snapshots
 from xce._splice import CallFile
 from xce._stored import CLIENT
 from xce._workspace import Workspace
@@ -26,8 +27,6 @@ _COSTLY_COPIES = (
     "xce: each call of this map gets its own copy of the same large data. If the calls only read "
     "it, bind it to the function with functools.partial and pass isolate=False, which is faster."
 )
-
-_snapshots = Snapshots()
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,17 +48,17 @@ class Writer:
     workspace: Workspace
     snapshot: bool
 
-    def write(self, directory: Path) -> None:
-        """Raises the errors of pickling."""
+    def write(self, directory: Path) -> dict[str, Any]:
+        """Returns notes for the batch's manifest. Raises the errors of pickling."""
         dumper = Dumper(CLIENT, self.inputs.add)
         function, arguments = self.calls.function, self.calls.arguments
         if len(arguments) == 1:  # in one pickle, the function and the arguments can share objects
             call = dumper.dump((function, *arguments[0]))
             with records.create(directory / "0.calls") as out:
-                self._write_shared(out, dumper, None)
+                notes = self._write_shared(out, dumper, None)
                 records.write(out, records.CALL, call)
             self._write_inputs(directory, [self.inputs.take_added()])
-            return
+            return notes
         pickled = dumper.dump(function)
         copied = sum(map(len, pickled)) * (len(arguments) - len(self.sizes)) * self.calls.isolate
         common, keys, start, warned = self.inputs.take_added(), [], 0, False
@@ -76,16 +75,17 @@ class Writer:
                 log.warning(_COSTLY_COPIES)
         name = "shared" if len(self.sizes) > 1 else "0.calls"
         with records.create(directory / name, "ab") as out:
-            self._write_shared(out, dumper, pickled)
+            notes = self._write_shared(out, dumper, pickled)
         self._write_inputs(directory, keys)
+        return notes
 
     def _write_inputs(self, directory: Path, keys: Iterable[set[str]]) -> None:
         for index, needed in enumerate(keys if self.inputs.futures else ()):
             with records.create(directory / f"{index}.inputs") as out:
                 out.write(self.inputs.describe(needed))
 
-    def _write_shared(self, out: Any, dumper: Dumper, function: Parts | None) -> None:
-        snapshot, own_modules = _snapshots.take(dumper.codes.values(), self.snapshot)
+    def _write_shared(self, out: Any, dumper: Dumper, function: Parts | None) -> dict[str, Any]:
+        snapshot, own_modules = snapshots.take(dumper.codes.values(), self.snapshot)
         warning = _signal_number(self.request.get("warn_signal"))
         setup = {
             "path": _search_path(),
@@ -100,6 +100,7 @@ class Writer:
         records.write(out, records.SETUP, [marshal.dumps(setup)])
         if function is not None:
             records.write(out, records.FUNCTION, function)
+        return _edits.record(self.workspace, own_modules) if self.workspace.keyed else {}
 
 
 def _search_path() -> list[str]:

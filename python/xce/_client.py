@@ -14,17 +14,16 @@ import weakref
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Literal
 
-from xce import _inputs, _settings
+from xce import _arrays, _inputs, _settings
 from xce._connection import Connection, connect, is_transient
 from xce._errors import Error
-from xce._job_info import ENDED, RUNNING, JobInfo, State, job_info
+from xce._job_info import RUNNING, JobInfo, State, job_info
 from xce._outlook import Outlook, outlook
 from xce._watcher import Watcher
 
 _OUTPUT_WAIT_MS = 2000
 _MAX_LINE_CHARS = 1 << 20
 _MIN_PATIENCE_S = 1.0
-_UNSUCCESSFUL = [state for state in ENDED if state != "COMPLETED"]
 
 
 class Client:
@@ -199,12 +198,8 @@ class Client:
         return [dataclasses.replace(job, tasks=1)]
 
     def _deciding_task(self, array_id: int, patience_s: float) -> JobInfo:
-        """Returns the last unfinished task, or else the first unsuccessful one, or the first."""
-        for query in ({"states": ["active"], "descending": True}, {"states": _UNSUCCESSFUL}):
-            rows = self._connection.rows("joblist", patience_s, array_id=array_id, limit=1, **query)
-            if row := next(rows, None):
-                return job_info(row)
-        return self._job(array_id, patience_s)
+        task = _arrays.deciding_task(self._connection, array_id, patience_s)
+        return task or self._job(array_id, patience_s)  # which raises, if the cluster has none
 
     def _wait_for_array(self, array_id: int, end: float) -> JobInfo:
         """Watches one task at a time: the last unfinished one, which is likely to end last."""

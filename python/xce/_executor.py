@@ -5,6 +5,7 @@ from __future__ import annotations
 import collections
 import concurrent.futures
 import copy
+import itertools
 import operator
 import os
 import time
@@ -22,6 +23,7 @@ from xce._session import Session
 from xce._stored import Stored
 
 T = TypeVar("T")
+_Arguments = tuple[tuple[Any, ...], dict[str, Any]]
 
 _NOT_FOR_FUNCTIONS = ("array", "command", "script", "args", "sheet")
 _MAX_NAME_CHARS = 64
@@ -37,7 +39,8 @@ class Executor(concurrent.futures.Executor):
     should share. The default is ~/.cache/xce/python.
 
     With a `key`, jobs and results outlive the program. A later executor with the same key returns
-    the existing job for each call that was submitted before.
+    the existing job for each call that was submitted before. It raises Error instead if you have
+    since edited one of your own modules, unless `reuse_edited` is True.
 
     With `max_workers`, the calls of `submit` share up to that many jobs, whose interpreters stay
     warm, and a map runs up to that many jobs at once.
@@ -54,6 +57,7 @@ class Executor(concurrent.futures.Executor):
         key: str | None = None,
         folder: str | os.PathLike[str] | None = None,
         snapshot: bool = True,
+        reuse_edited: bool = False,
         **settings: Any,
     ) -> None:
         if key is not None and not (isinstance(key, str) and key):
@@ -66,7 +70,7 @@ class Executor(concurrent.futures.Executor):
             if key is not None:
                 raise ValueError("a key needs a job for each call, so it excludes max_workers")
         self._max_workers = max_workers
-        self._session = Session(folder, key, snapshot, max_workers)
+        self._session = Session(folder, key, snapshot, max_workers, reuse_edited)
         self._origin: Executor | None = None  # keeps the session open for the result of options()
         weakref.finalize(self, self._session.tracker.close).atexit = False
 
@@ -94,6 +98,7 @@ class Executor(concurrent.futures.Executor):
         *iterables: Iterable[Any],
         timeout: float | None = None,
         chunksize: int | None = None,
+        buffersize: int | None = None,
         progress: bool | Report = False,
         return_exceptions: bool = False,
         isolate: bool = True,
@@ -105,13 +110,22 @@ class Executor(concurrent.futures.Executor):
         With `return_exceptions`, a failed call yields its exception instead of raising it.
         Without `isolate`, the calls of a job share the function's objects and all other state.
 
+        With `buffersize`, items are read as the results are consumed, and at most that many jobs
+        are ahead of the iterator. They are not an array, and `chunksize` is 1 by default.
+
         If the iterator raises or is closed, jobs that have not started are cancelled, unless the
         executor has a key.
         """
         end = None if timeout is None else time.monotonic() + timeout
-        calls = Calls(fn, _arguments(iterables, chunksize, progress), isolate)
-        jobs, counter = self._start_map(calls, chunksize, progress)
-        return _results(self._session, collections.deque(jobs), end, counter, return_exceptions)
+        _check_map(chunksize, progress, buffersize)
+        arguments, later, counter = _arguments(iterables), iter(list[Job[Any]]()), None
+        if buffersize is None:
+            jobs, counter = self._start_map(Calls(fn, [*arguments], isolate), chunksize, progress)
+        else:
+            later = self._start_chunks(fn, arguments, chunksize or 1, isolate)
+            jobs = [*itertools.islice(later, min(buffersize, self._max_workers or buffersize))]
+        queue = collections.deque(jobs)
+        return _results(self._session, queue, later, end, counter, return_exceptions)
 
     def map_futures(
         self,
@@ -122,25 +136,21 @@ class Executor(concurrent.futures.Executor):
         isolate: bool = True,
     ) -> list[Job[T]]:
         """Submits fn for all items as one array, as `map` does, and returns one future per item."""
-        calls = Calls(fn, _arguments(iterables, chunksize, progress), isolate, skippable=True)
+        _check_map(chunksize, progress)
+        calls = Calls(fn, [*_arguments(iterables)], isolate, skippable=True)
         jobs, _ = self._start_map(calls, chunksize, progress)
         return [
             item for job in jobs for item in (_items.futures_of(job) if _size(job) > 1 else [job])
         ]
 
     def run(self, command: _settings.Command, **settings: Any) -> Job[int]:
-        """Runs a command as a job. The result is its exit code, and its output is in xce-ID.out."""
+        """Runs a command as a job. The result is its exit code, and its output is in xce-ID.out.
+
+        For an array, it is that of the first unsuccessful task, once all tasks have ended.
+        """
         fields = {**self._fields, "command": _settings.command_words(command)}
         request = _settings.submission(_settings.merge(fields, settings))
-        job = self._session.start_command(request)
-        if request.get("array"):
-            log.warning(
-                "xce: the returned Future tracks only the first task of array %d; "
-                "use xce.Client().wait(%d) to wait for all tasks",
-                job.id,
-                job.id,
-            )
-        return job
+        return self._session.start_command(request)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Refuses new jobs. `cancel_futures` cancels those that have not started."""
@@ -203,6 +213,15 @@ class Executor(concurrent.futures.Executor):
         report = Bar(request["name"]) if progress is True else progress
         return jobs, Progress(jobs, list(map(_size, jobs)), report)
 
+    def _start_chunks(
+        self, fn: Callable[..., Any], arguments: Iterator[_Arguments], size: int, isolate: bool
+    ) -> Iterator[Job[Any]]:
+        """Submits the next chunk at each step, with the settings that the first one had."""
+        request = self._request(fn)
+        while chunk := [*itertools.islice(arguments, size)]:
+            calls = Calls(fn, chunk, isolate)
+            yield from self._session.start_calls(calls, size, request, unwrap=False)
+
     def _require_key(self, method: str) -> None:
         if not self._session.workspace.keyed:
             raise RuntimeError(f"{method}() requires an executor created with Executor(key=...)")
@@ -219,16 +238,24 @@ class Executor(concurrent.futures.Executor):
         return _settings.submission({"name": name, **self._fields})
 
 
-def _arguments(
-    iterables: Iterable[Iterable[Any]], chunksize: int | None, progress: object
-) -> list[tuple[tuple[Any, ...], dict[str, Any]]]:
-    """Checks the options of a map, and only then consumes its items."""
+def _check_map(chunksize: int | None, progress: object, buffersize: int | None = None) -> None:
     if chunksize is not None and chunksize < 1:
         raise ValueError("chunksize must be at least 1")
     if not (isinstance(progress, bool) or callable(progress)):
         raise TypeError("progress must be True, False or a function")
+    if buffersize is None:
+        return
+    if not isinstance(buffersize, int):
+        raise TypeError("buffersize must be an integer or None")
+    if buffersize < 1:
+        raise ValueError("buffersize must be None or > 0")
+    if progress is not False:
+        raise ValueError("progress needs the number of items, so it excludes buffersize")
+
+
+def _arguments(iterables: Iterable[Iterable[Any]]) -> Iterator[_Arguments]:
     no_kwargs: dict[str, Any] = {}
-    return [(args, no_kwargs) for args in zip(*iterables)]
+    return ((args, no_kwargs) for args in zip(*iterables))
 
 
 def _size(job: Job[Any]) -> int:
@@ -239,6 +266,7 @@ def _size(job: Job[Any]) -> int:
 def _results(
     session: Session,
     jobs: collections.deque[Job[Stored]],
+    later: Iterator[Job[Stored]],
     end: float | None,
     progress: Progress | None,
     return_exceptions: bool,
@@ -249,6 +277,7 @@ def _results(
             if progress:  # done callbacks may run after the caller has moved on
                 progress.count(jobs[0])
             job = jobs.popleft()
+            jobs.extend(itertools.islice(later, 1))
             outcomes = job.result().outcomes() if error is None else [(None, error)] * _size(job)
             for *values, error in outcomes:
                 if error is not None and not return_exceptions:

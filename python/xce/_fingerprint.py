@@ -12,7 +12,6 @@ import enum
 import functools
 import hashlib
 import pickle
-import sys
 import types
 import typing
 from collections.abc import Callable, Container, Iterator
@@ -21,7 +20,13 @@ from typing import Any
 import cloudpickle
 
 from xce._host_pickler import DISPATCHER_CODE
-from xce._host_reductions import TYPE_ALIAS, is_importable
+from xce._host_reductions import (
+    SENTINEL,
+    TYPE_ALIAS,
+    is_importable,
+    is_sent_by_value,
+    resolve_lazy_imports,
+)
 
 _PLAIN = frozenset({type(None), bool, int, float, str, bytes, tuple, list, dict})
 # *args, **kwargs, generator, coroutine and asynchronous generator.
@@ -129,13 +134,15 @@ class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         if (key := rules.input_key(value)) is not None:
             return f"future {key}"
         named = (type, types.FunctionType, *(() if rules.as_release_0_4 else (_CACHED,)))
-        if isinstance(value, named) and not _is_sent_by_value(value):
+        if isinstance(value, named) and not is_sent_by_value(value):
             if isinstance(value, types.FunctionType):
                 constants = strings(value.__code__)
                 rules.found.mentioned.update(filter(rules.names.__contains__, constants))
             return f"{value.__module__}:{value.__qualname__}"
         if type(value) in _TYPE_VARIABLES and not is_importable(value):
             return f"type variable {value.__name__}"  # its pickle has a random ID
+        if type(value) is SENTINEL:
+            return f"sentinel {value.__module__}:{value.__name__}"
         alias = type(value) is TYPE_ALIAS and not is_importable(value)
         if not (alias or isinstance(value, (*named, types.CodeType, set, frozenset))):
             return None
@@ -180,6 +187,7 @@ class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         if isinstance(value, type):
             members = [pair for pair in _class_members(value) if pair[0] not in skipped]
             return digest(value.__qualname__, value.__bases__, members)
+        resolve_lazy_imports(value)
         used = sorted(set(_global_names(value.__code__)) & value.__globals__.keys())
         variables = [(label(name), value.__globals__[name]) for name in used]
         defaults = value.__defaults__, value.__kwdefaults__
@@ -226,14 +234,6 @@ def strings(constant: object) -> Iterator[str]:
     elif isinstance(constant, (tuple, frozenset)):
         for part in constant:
             yield from strings(part)
-
-
-def _is_sent_by_value(value: Any) -> bool:
-    """Whether `value` cannot be imported by its name, which a wrapper may have copied."""
-    found: object = None if value.__module__ == "__main__" else sys.modules.get(value.__module__)
-    for name in getattr(value, "__qualname__", "").split("."):
-        found = getattr(found, name, None)
-    return found is not value
 
 
 def _global_names(code: types.CodeType) -> Iterator[str]:

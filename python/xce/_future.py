@@ -6,7 +6,7 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import threading
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar
 
@@ -32,29 +32,15 @@ class Status:
     log: Path | None = None  # its output, if the client can read the file
     time_limit_s: int | None = None
     pooled: bool = False  # it describes one call in a pool's job, whose ID is 0 until it starts
+    array_id: int | None = None  # it describes this whole array, and `id` is one of its tasks
 
 
 class Owner(Protocol):
     def cancel(self, jobs: Iterable[Job[Any]]) -> None: ...
 
 
-class Deferred:
-    """A result that is loaded when it is first asked for. Thread-safe."""
-
-    def __init__(self, load: Callable[[], Any]) -> None:
-        self._load = load
-        self._lock = threading.Lock()
-        self._values: list[Any] = []
-
-    def get(self) -> Any:
-        with self._lock:
-            if not self._values:
-                self._values.append(self._load())
-            return self._values[0]
-
-
 class Job(concurrent.futures.Future[T]):
-    """The future of a job, or of one call in a job."""
+    """The future of a job, of one call in a job, or of a command's array."""
 
     def __init__(
         self, owner: Owner, status: Status, stored: Stored | None = None, position: int = 0
@@ -69,8 +55,8 @@ class Job(concurrent.futures.Future[T]):
 
     @property
     def id(self) -> int:
-        """The job's ID, as `xce jobs` shows it. With `max_workers`, 0 until the call starts."""
-        return self._status.id
+        """The ID that `xce jobs` shows. With `max_workers`, 0 until the call starts."""
+        return self._status.array_id or self._status.id
 
     @property
     def state(self) -> str:
@@ -97,8 +83,7 @@ class Job(concurrent.futures.Future[T]):
     def result(self, timeout: float | None = None) -> T:
         try:
             self.exception(timeout)
-            value: Any = self._condition.guard(super().result, None)
-            return value.get() if type(value) is Deferred else value  # type: ignore[no-any-return]
+            return self._condition.guard(super().result, None)
         finally:
             del self  # an exception's traceback would keep the future alive
 
@@ -115,12 +100,15 @@ class Job(concurrent.futures.Future[T]):
         if self._status.pooled:
             return ""
         with contextlib.closing(connect()) as connection:
-            job = connection.call("jobinfo", _OUTPUT_PATIENCE_S, id=self.id)
-            if not job["stdout_file"] and not job.get("earlier_output"):
-                return ""
+            query = {"array_id": self.id} if self._status.array_id else {"ids": [self.id]}
             if self._stored is not None and self._stored.inline:
                 stream = "stdout"  # the other file holds the results
-            data = b"".join(connection.output(self.id, stream, _OUTPUT_PATIENCE_S))
+            data = b"".join(
+                piece
+                for job in connection.rows("joblist", _OUTPUT_PATIENCE_S, **query)
+                if job["stdout_file"] or job.get("earlier_output")
+                for piece in connection.output(job["id"], stream, _OUTPUT_PATIENCE_S)
+            )
         return data.decode(errors="replace")
 
 

@@ -208,6 +208,11 @@ class Loader:
         made.__module__ = "__main__"
         return made
 
+    def sentinel(self, name: str, module: str, text: str) -> Any:
+        made = vars(builtins)["sentinel"](name, repr=text)
+        made.__module__ = module
+        return made
+
     def type_alias(self, name: str, module: str, parameters: list[str]) -> Any:
         """Only the `type` statement makes an alias whose value can contain the alias itself."""
         variables: dict[str, Any] = {"__name__": module}
@@ -237,12 +242,12 @@ def _set_attributes(made: object, attributes: dict[str, Any], fields: Any) -> No
     """Bypasses `__setattr__`, which a frozen class has."""
     for name, value in attributes.items():
         slot = getattr(type(made), name, None)
-        if type(slot).__name__ == "member_descriptor":  # the sender had a copy without slots
+        if type(slot).__name__ == "member_descriptor":  # before 0.8, a job's class lost its slots
             slot.__set__(made, value)  # type: ignore[union-attr]
         else:
             vars(made)[name] = value
     for owner, name, value in fields:
-        if name not in vars(owner):  # a class that travels by value loses its slots
+        if name not in vars(owner):  # an enumeration that travels by value loses its slots
             vars(made)[name] = value
         elif value is not None or "__slots__" in vars(owner):  # None stands for an empty C field
             try:

@@ -100,6 +100,9 @@ class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
             return Loader.listed_class, (token,)
         make, args, members, _, _, fill = reduced
         args = (*args[:-2], None, args[-1])  # without an ID, cloudpickle makes a new class
+        if "__slots__" in vars(cls) and not issubclass(cls, enum.Enum):
+            # cloudpickle 3 would make a class without slots, whose instances have another state.
+            args = (*args[:3], {**args[3], "__slots__": vars(cls)["__slots__"]}, *args[4:])
         if typing.NamedTuple in vars(cls).get("__orig_bases__", ()):  # cloudpickle 2 fails on it
             args = (*args[:2], cls.__bases__, *args[3:])
         # cloudpickle 2 leaves out the module if a base class has the same one.
@@ -110,6 +113,7 @@ class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
         return Loader.make_class, (token, name, make, args), state, None, None, Loader.fill_class
 
     def _reduce_function(self, function: types.FunctionType) -> Any:
+        reductions.resolve_lazy_imports(function)
         try:
             reduced = super().reducer_override(function)
         except NameError:  # from Python 3.14, reading the annotations evaluates them
@@ -169,11 +173,14 @@ def _reduce_helper(value: Any, scope: Scope) -> Any:
     if kind is _CACHED and (
         value.__module__ == "__main__" or "<" in getattr(value, "__qualname__", "<")
     ):
-        args = value.__wrapped__, value.cache_parameters()
+        args: tuple[Any, ...] = value.__wrapped__, value.cache_parameters()
         return Loader.wrapper, (_name_in_script(value, scope), Loader.cached, args)
     if kind is typing.NewType and value.__module__ == "__main__":
         args = value.__name__, value.__supertype__
         return Loader.wrapper, (_name_in_script(value, scope), Loader.new_type, args)
+    if kind is reductions.SENTINEL and not reductions.is_importable(value):
+        args = value.__name__, value.__module__, repr(value)
+        return Loader.wrapper, (_name_in_script(value, scope), Loader.sentinel, args)
     if kind is functools.cached_property:
         return kind, (value.func,), {"attrname": value.attrname}
     if kind.__module__ == "dataclasses":  # a copy of a sentinel would hide the class's fields

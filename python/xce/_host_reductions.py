@@ -9,10 +9,12 @@ from __future__ import annotations
 import builtins
 import contextlib
 import copy
+import dis
 import enum
 import sys
 import types
 import typing
+from collections.abc import Iterator
 from typing import Any
 
 from ._host_loader import Loader
@@ -20,6 +22,8 @@ from ._host_loader import Loader
 TYPE_ALIAS: Any = getattr(typing, "TypeAliasType", None)  # from Python 3.12
 _PREFIXES = {"ParamSpec": "**", "TypeVarTuple": "*"}  # of type parameters, by their class
 _GROUP: Any = getattr(builtins, "BaseExceptionGroup", ())  # from Python 3.11
+SENTINEL: Any = getattr(builtins, "sentinel", None)  # from Python 3.15
+_LAZY_IMPORT: Any = getattr(types, "LazyImportType", None)  # likewise
 _LAZY_ANNOTATIONS = sys.version_info >= (3, 14)
 
 
@@ -67,9 +71,44 @@ def type_variable(value: Any) -> Any:
 
 
 def is_importable(value: Any) -> bool:
-    """Whether a job finds an alias or a type variable by its module and name."""
+    """Whether a job finds an alias, a sentinel or a type variable by its module and name."""
     module = None if value.__module__ == "__main__" else sys.modules.get(value.__module__)
     return getattr(module, value.__name__, None) is value
+
+
+def is_sent_by_value(value: Any) -> bool:
+    """Whether `value` cannot be imported by its name, which a wrapper may have copied."""
+    found: object = None if value.__module__ == "__main__" else sys.modules.get(value.__module__)
+    for name in getattr(value, "__qualname__", "").split("."):
+        found = getattr(found, name, None)
+    return found is not value
+
+
+def resolve_lazy_imports(function: types.FunctionType) -> None:
+    """Imports what a function that travels by value uses through `lazy import`."""
+    if _LAZY_IMPORT is None or not is_sent_by_value(function):
+        return
+    variables = function.__globals__
+    for name, *attributes in _dotted_names(function.__code__):
+        if type(variables.get(name)) is _LAZY_IMPORT:
+            variables[name] = variables[name].resolve()
+        value = variables.get(name)
+        for attribute in attributes:  # `lazy import a.b` loads b only at this point
+            value = getattr(value, attribute, None) if type(value) is types.ModuleType else None
+
+
+def _dotted_names(code: types.CodeType) -> Iterator[list[str]]:
+    """Yields each use of a global variable, with the attributes that follow it."""
+    parts: list[str] = []
+    for step in dis.get_instructions(code):
+        if parts and step.opname not in ("LOAD_ATTR", "EXTENDED_ARG"):
+            yield parts
+            parts = []
+        if step.opname in ("LOAD_GLOBAL", "LOAD_NAME") or (parts and step.opname == "LOAD_ATTR"):
+            parts.append(step.argval)
+    for constant in code.co_consts:
+        if isinstance(constant, types.CodeType):
+            yield from _dotted_names(constant)
 
 
 def with_annotations_as_text(function: types.FunctionType) -> types.FunctionType:

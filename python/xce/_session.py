@@ -6,7 +6,7 @@ import uuid
 from os import PathLike
 from typing import Any
 
-from xce import _chunks, _inputs, _interrupts, _pool, _workspace
+from xce import _chunks, _edits, _inputs, _interrupts, _pool, _workspace
 from xce._batch import Batch
 from xce._calls import Calls, Writer
 from xce._connection import connect
@@ -14,7 +14,7 @@ from xce._errors import Error
 from xce._future import Job
 from xce._inline import Inline
 from xce._keys import Keys
-from xce._tasks import CallTask, ChunkTask, CommandTask, Submission
+from xce._tasks import ArrayTask, CallTask, ChunkTask, CommandTask, Submission
 from xce._tracker import Tracker
 
 
@@ -27,6 +27,7 @@ class Session:
         key: str | None,
         snapshot: bool,
         max_workers: int | None,
+        reuse_edited: bool,
     ) -> None:
         self.connection = connect()
         try:
@@ -38,6 +39,7 @@ class Session:
             self.connection.close()
             raise
         self._snapshot = snapshot
+        self._reuse_edited = reuse_edited
         self._inline = Inline(self.connection)
         self.tracker = Tracker(self.connection, self._on_close)
         self.pool: _pool.Pool | None = None
@@ -60,11 +62,17 @@ class Session:
                 submit_key = uuid.uuid4().hex
                 try:
                     job_id = self.connection.submit_once(resolved, submit_key)
-                    return self.tracker.track([(job_id, CommandTask(keyed=False))])[0]
+                    return self._track_command(job_id, request, keyed=False)
                 except KeyboardInterrupt:
                     _interrupts.withdraw(self.connection, submit_key)
                     raise
-            return self.tracker.track([(job_id, CommandTask(keyed=True))])[0]
+            return self._track_command(job_id, request, keyed=True)
+
+    def _track_command(self, job_id: int, request: dict[str, Any], keyed: bool) -> Job[int]:
+        if request.get("array") or request.get("sheet"):
+            array = ArrayTask(keyed, self.connection, job_id)
+            return self.tracker.track([(array.first_id(), array)])[0]
+        return self.tracker.track([(job_id, CommandTask(keyed))])[0]
 
     def start_pooled(self, calls: Calls, request: dict[str, Any]) -> Job[Any]:
         assert self.pool is not None
@@ -91,6 +99,8 @@ class Session:
                 name, notes = self._keys.claim((calls.function, calls.arguments), request, inputs)
                 inputs.take_added()
                 found = Batch.find(self.workspace, name)
+                if found and not self._reuse_edited:
+                    _edits.check(found)
             sizes = found.sizes if found else self._sizes(len(calls.arguments), chunksize, request)
             writer = Writer(calls, sizes, request, inputs, self.workspace, self._snapshot)
             batch = found or Batch.create(self.workspace, name, notes, sizes, writer.write)

@@ -7,9 +7,11 @@ submitted functions, can reach.
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import dis
 import functools
+import hashlib
 import importlib.machinery
 import importlib.util
 import linecache
@@ -47,6 +49,10 @@ class _Copy:
     module: Module
     imports: frozenset[str] = frozenset()
 
+    @functools.cached_property
+    def digest(self) -> str:
+        return hashlib.sha256(self.module[2]).hexdigest()[:16]
+
 
 class Snapshots:
     """Thread-safe. Reads a file again only if it may have changed."""
@@ -75,6 +81,17 @@ class Snapshots:
                 data = marshal.dumps(content) if copies or sources else b""
                 self._last = (copies, sources), data
             return self._last[1], sorted({*places, *copies})
+
+    def hashes(self, names: Iterable[str]) -> dict[str, tuple[str, str]]:
+        """Returns the file and its hash for each name that is one of the user's own modules."""
+        found = {}
+        with self._lock:
+            places: dict[str, _Place | None] = dict(self._loaded())
+            for name in names:
+                if (place := self._find(name, places)) and place[0]:
+                    with contextlib.suppress(OSError):
+                        found[name] = place[0], self._copy(name, place, MAX_BYTES).digest
+        return found
 
     def _loaded(self) -> dict[str, _Place]:
         places = {}
@@ -157,6 +174,9 @@ class Snapshots:
             copy = _compile(name, place, source)
         self._copies[name] = stamp, copy
         return copy
+
+
+snapshots = Snapshots()
 
 
 def _variables(module: object) -> dict[str, Any]:

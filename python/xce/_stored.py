@@ -1,13 +1,12 @@
 """The results of one job's calls, from its submission for as long as a future needs them.
 
 A small result file is read and deleted when the job ends. A large one, or one that other jobs
-read, stays in the folder, and a value is loaded only if the program asks for it.
+read, stays in the folder, from which later jobs and the iterator of a `map` load its values.
 """
 
 from __future__ import annotations
 
 import contextlib
-import functools
 import io
 import os
 import threading
@@ -19,7 +18,6 @@ from xce import _host_records as records
 from xce import _release_0_4
 from xce._batch import Batch
 from xce._errors import JobExit, JobFailed
-from xce._future import Deferred
 from xce._host_loader import Loader, Scope
 from xce._job_info import JobInfo
 
@@ -105,10 +103,11 @@ class Stored:
                 self._release()
 
     def outcome(self, position: int) -> Any:
-        """Returns a call's value, possibly as a `Deferred`, or raises its exception."""
-        if self._data is None and self._has_value(position):
-            return Deferred(functools.partial(self._load, position))
-        return self._load(position)
+        """Returns a call's value, or raises its exception."""
+        with self._open() as file:
+            if self._has_value(position):
+                return self._value(file, position)
+            raise self._exception(file, position)
 
     def outcomes(self) -> Iterator[tuple[Any, BaseException | None]]:
         """Yields each call's value and None, or None and its exception."""
@@ -123,12 +122,6 @@ class Stored:
         except Exception as error:
             return None, error
         return None, self._exception(file, position)
-
-    def _load(self, position: int) -> Any:
-        with self._open() as file:
-            if self._has_value(position):
-                return self._value(file, position)
-            raise self._exception(file, position)
 
     def _has_value(self, position: int) -> bool:
         assert self._contents is not None

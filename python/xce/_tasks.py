@@ -11,14 +11,15 @@ import contextlib
 import dataclasses
 import functools
 import marshal
+import math
 import os
 import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from xce import _arrays, _host_runner, _inputs, _script
 from xce import _host_records as records
-from xce import _host_runner, _inputs, _script
 from xce._batch import Batch
 from xce._connection import Connection
 from xce._errors import Error, JobFailed, log
@@ -45,6 +46,29 @@ class CommandTask(Task):
         if job.state not in ("COMPLETED", "FAILED") or job.exit_signal or job.exit_code is None:
             raise JobFailed(job.describe(), job)
         return job.exit_code
+
+
+class ArrayTask(CommandTask):
+    """Follows one task at a time: the first, and then the last unfinished one."""
+
+    array_id: int
+
+    def __init__(self, keyed: bool, connection: Connection, array_id: int) -> None:
+        super().__init__(keyed)
+        self.array_id = array_id
+        self._connection = connection
+        self._deciding: JobInfo | None = None
+
+    def first_id(self) -> int:
+        first = _arrays.first_task(self._connection, self.array_id, math.inf)
+        return first.id if first else self.array_id
+
+    def successor(self, job: JobInfo) -> int | None:
+        self._deciding = task = _arrays.deciding_task(self._connection, self.array_id, math.inf)
+        return None if task is None or task.ended else task.id + task.tasks - 1
+
+    def verdict(self, job: JobInfo) -> JobInfo:
+        return self._deciding or job
 
 
 @dataclasses.dataclass
@@ -113,7 +137,7 @@ class ChunkTask(Task):
             return []
         return [future for future in awaited if not future.done()]
 
-    def resubmit(self, job: JobInfo) -> int | None:
+    def successor(self, job: JobInfo) -> int | None:
         if job.state == "COMPLETED" or self.stored.inline:
             return None
         if not self._repeated:

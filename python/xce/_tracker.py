@@ -39,14 +39,19 @@ class Task:
 
     stored: Stored | None = None
     keyed = False  # a later run of the program can find the job
+    array_id: int | None = None  # the future is that of this whole array
 
     def blockers(self, job: JobInfo) -> list[Job[Any]]:
         """Returns the futures that must be done before the finished job can be dealt with."""
         return []
 
-    def resubmit(self, job: JobInfo) -> int | None:
-        """Returns the ID of a job that replaces this finished one, if it needs one."""
+    def successor(self, job: JobInfo) -> int | None:
+        """Returns the ID of the job to wait for after this finished one, if there is one."""
         return None
+
+    def verdict(self, job: JobInfo) -> JobInfo:
+        """Returns the job that decides the outcome, once the last one has ended."""
+        return job
 
     def result(self, job: JobInfo) -> Any:
         """Returns or raises the outcome of the finished job."""
@@ -101,11 +106,11 @@ class Tracker:
         """Returns the futures of jobs that were submitted. Call it within `keep_running`."""
         added: dict[Job[Any], _Entry] = {}
         for job_id, task in tasks:
-            job: Job[Any] = Job(self, Status(job_id), task.stored)
+            job: Job[Any] = Job(self, Status(job_id, array_id=task.array_id), task.stored)
             added[job] = _Entry(task, functools.partial(self._on_update, job))
         with self._lock:
             self._entries.update(added)
-        self._watcher.watch((job.id, entry.listener) for job, entry in added.items())
+        self._watcher.watch((job._status.id, entry.listener) for job, entry in added.items())
         return list(added)
 
     def cancel(self, jobs: Iterable[Job[Any]], kill: bool = True) -> None:
@@ -116,13 +121,14 @@ class Tracker:
                 if concurrent.futures.Future.cancel(job) and (entry := self._remove(job)):
                     job.set_running_or_notify_cancel()  # wakes wait() and as_completed()
                     if not (kill and entry.started):  # otherwise it may still end in another way
-                        self._watcher.unwatch(job.id, entry.listener)
+                        self._watcher.unwatch(job._status.id, entry.listener)
                     with self._lock:
                         if kill and job.state not in ENDED:
                             job._status.state = "KILLED"
                     cancelled.append((job.id, entry.task))
             if cancelled and kill:
-                self._kill([job_id for job_id, _ in cancelled])
+                self._kill([job_id for job_id, task in cancelled if not task.array_id])
+                self._kill([job_id for job_id, task in cancelled if task.array_id], arrays=True)
                 for _, task in cancelled:
                     self._work.put(task.release)
 
@@ -135,8 +141,8 @@ class Tracker:
             # Events lag behind the cluster, so ask again just before each kill.
             for start in range(0, len(waiting), _CANCELLED_AT_ONCE):
                 part = waiting[start : start + _CANCELLED_AT_ONCE]
-                started = self._started([job.id for job in part])
-                self.cancel(job for job in part if job.id not in started)
+                started = self._started([job._status.id for job in part])
+                self.cancel(job for job in part if job._status.id not in started)
 
     def detach(self) -> None:
         """Closes the tracker and cancels its futures, but leaves their jobs alone."""
@@ -215,16 +221,19 @@ class Tracker:
                 return {row["id"] for row in rows}
         return set()
 
-    def _kill(self, ids: list[int]) -> None:
+    def _kill(self, ids: list[int], arrays: bool = False) -> None:
+        if not ids:
+            return
+
         def kill_patiently() -> None:
             try:
-                self._connection.kill(ids)
+                self._connection.kill(ids, whole_array=arrays)
             finally:
                 self._unreachable = False
 
         try:
             if not self._unreachable:
-                self._connection.kill(ids, _PROMPT_S)
+                self._connection.kill(ids, _PROMPT_S, whole_array=arrays)
                 return
         except Error as error:
             if not is_transient(error):
@@ -238,16 +247,17 @@ class Tracker:
 
     def _on_update(self, job: Job[Any], update: JobInfo | Exception) -> None:
         """Runs on the watcher's thread."""
-        if isinstance(update, JobInfo) and update.attempt > 0:
-            if entry := self._entries.get(job):
-                entry.started = True
+        entry = self._entries.get(job)
+        if entry and isinstance(update, JobInfo) and update.attempt > 0:
+            entry.started = True
         if isinstance(update, Exception) or update.ended:
             self._work.put(functools.partial(self._finish, job, update))
             return
         with self._lock:
             job._status.time_limit_s = update.fields.get("time_limit_s")
             if not job.cancelled():
-                job._status.state = update.state
+                is_partly_done = entry and entry.started and entry.task.array_id
+                job._status.state = "RUNNING" if is_partly_done else update.state
         if update.why == "no_host" and not self._warned:
             self._warned = True
             log.warning("xce: job %d is waiting for a suitable host: %s", job.id, update.reason)
@@ -272,7 +282,7 @@ class Tracker:
 
     def _finish(self, job: Job[Any], update: JobInfo | Exception) -> None:
         entry = self._entries.get(job)
-        if isinstance(update, JobInfo) and update.id != job.id:  # the job was replaced
+        if isinstance(update, JobInfo) and update.id != job._status.id:  # the job was replaced
             return
         if entry is None:
             if isinstance(update, JobInfo):
@@ -282,9 +292,10 @@ class Tracker:
             if self._is_blocked(job, entry, update):
                 return
             try:
-                if (replacement := entry.task.resubmit(update)) is not None:
-                    self._replace(job, entry, replacement)
+                if (successor := entry.task.successor(update)) is not None:
+                    self._replace(job, entry, successor)
                     return
+                update = entry.task.verdict(update)
             except Exception as error:
                 job._status.state, update = update.state, error
         if self._remove(job) is None:
@@ -317,10 +328,12 @@ class Tracker:
         with self._lock:
             tracked = job in self._entries
             if tracked:
-                job._status.id, job._status.state = job_id, "PENDING"
-                entry.started = entry.blocked = False
+                job._status.id = job_id
+                if not entry.task.array_id:
+                    job._status.state = "PENDING"
+                    entry.started = entry.blocked = False
                 self._watcher.watch([(job_id, entry.listener)])
-        if not tracked:
+        if not tracked and not entry.task.array_id:
             self._kill([job_id])
 
 

@@ -284,10 +284,10 @@ class Nightly(unittest.TestCase):
         self.assertEqual(self.total, "15 passed, 2 failed")
 
     def test_python_runs_on_its_oldest_and_newest_version(self):
-        cases = "*3.14) echo FAILED 3.14 keys_test; echo 10 passed, 1 failed; exit 1 ;;"
+        cases = "*3.15) echo FAILED 3.15 keys_test; echo 10 passed, 1 failed; exit 1 ;;"
         self.assertEqual(self.soak("python", cases), 1)
-        self.assertEqual(self.calls, ["test python 3.9", "test python 3.14"])
-        self.assertEqual(self.again, ["./dev test python 3.14 keys_test"])
+        self.assertEqual(self.calls, ["test python 3.9", "test python 3.15"])
+        self.assertEqual(self.again, ["./dev test python 3.15 keys_test"])
 
     def test_a_regression_against_slurm_is_repeated_alone_but_a_known_gap_is_not(self):
         lines = "known gap seed 5: a\\nrace seed 6: b\\nFAILED seed 7: c\\n2 passed, 1 failed\\n"

@@ -11,7 +11,7 @@ if [ $# = 0 ]; then
   for file in python/testing/*_test.py; do
     name=$(basename "$file" .py)
     case $name in
-      cpython_test | differential_test | install_test) ;; # these need Debian's packages
+      cpython_test | install_test) ;; # these need Debian's packages
       *) set -- "$@" "$name" ;;
     esac
   done
