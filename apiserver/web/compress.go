@@ -10,16 +10,18 @@ import (
 	"time"
 )
 
-// compressed holds the scripts and style sheets in gzip's format, by name.
+// compressed holds the files in gzip's format, by name.
 var compressed = sync.OnceValue(func() map[string][]byte {
 	all := map[string][]byte{}
-	for name, content := range assets() {
-		// The output is in memory, so nothing here can fail.
+	// The files are in the binary and the output is in memory, so nothing here can fail.
+	entries, _ := files.ReadDir(".")
+	for _, entry := range entries {
+		content, _ := files.ReadFile(entry.Name())
 		var packed bytes.Buffer
 		writer := gzip.NewWriter(&packed)
 		_, _ = writer.Write(content)
 		_ = writer.Close()
-		all[name] = packed.Bytes()
+		all[entry.Name()] = packed.Bytes()
 	}
 	return all
 })

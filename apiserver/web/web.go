@@ -18,7 +18,7 @@ func Handler() http.Handler {
 			name = "index.html"
 		}
 		w.Header().Set("Cache-Control", "no-cache")
-		if serveCompressed(w, r, name) || serveAsset(w, r, name) {
+		if serveCompressed(w, r, name) {
 			return
 		}
 		http.ServeFileFS(w, r, files, name)

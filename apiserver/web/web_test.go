@@ -16,6 +16,15 @@ func get(path string) *httptest.ResponseRecorder {
 	return w
 }
 
+// sentBytes returns the size of a file as a browser receives it.
+func sentBytes(t *testing.T, name string) int {
+	w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/assets/"+name, nil)
+	r.Header.Set("Accept-Encoding", "gzip, br")
+	Handler().ServeHTTP(w, r)
+	require.Equal(t, "gzip", w.Header().Get("Content-Encoding"), name)
+	return w.Body.Len()
+}
+
 func TestThePageAndWhatItNeeds(t *testing.T) {
 	for path, kind := range map[string]string{"/": "text/html", "/assets/dashboard.js": "javascript", "/assets/dashboard.css": "text/css"} {
 		w := get(path)
@@ -39,7 +48,7 @@ func TestNothingInlineAndNoMarkupFromText(t *testing.T) {
 	total := 0
 	for _, file := range scripts {
 		text := get("/assets/" + file.Name()).Body.String()
-		total += len(text)
+		total += sentBytes(t, file.Name())
 		text = strings.TrimPrefix(text, "/*! https://github.com/leeoniya/uPlot") // a comment
 		if file.Name() == "preact.js" {
 			continue // it writes markup only for dangerouslySetInnerHTML, which no other file may name
@@ -48,12 +57,12 @@ func TestNothingInlineAndNoMarkupFromText(t *testing.T) {
 			require.NotContains(t, text, bad, file.Name())
 		}
 	}
-	require.Less(t, total, 255_000, "bytes of all files")
+	require.Less(t, total, 140_000, "bytes of all files")
 	loaded := map[string]bool{}
-	require.Less(t, loadWithImports(t, page, loaded), 200_000, "bytes that the page loads")
+	require.Less(t, loadWithImports(t, page, loaded), 100_000, "bytes that the page loads")
 	for _, file := range scripts {
 		if name := file.Name(); name != "index.html" && !loaded[name] {
-			require.Less(t, loadWithImports(t, `"/assets/`+name+`"`, maps.Clone(loaded)), 30_000, "bytes that %s adds when it is opened", name)
+			require.Less(t, loadWithImports(t, `"/assets/`+name+`"`, maps.Clone(loaded)), 15_000, "bytes that %s adds when it is opened", name)
 		}
 	}
 }
@@ -67,7 +76,7 @@ func loadWithImports(t *testing.T, text string, loaded map[string]bool) (bytes i
 			loaded[name] = true
 			file := get("/assets/" + name)
 			require.Equal(t, 200, file.Code, name)
-			bytes += file.Body.Len() + loadWithImports(t, file.Body.String(), loaded)
+			bytes += sentBytes(t, name) + loadWithImports(t, file.Body.String(), loaded)
 		}
 	}
 	return bytes
