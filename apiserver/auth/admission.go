@@ -66,7 +66,7 @@ type admission struct {
 	domains     []string
 	names       map[string]string // by foldAddress of the claim
 	mapped      map[string]bool   // the values of names
-	minUID      uint32            // 0: only root is refused
+	minUID      uint32
 	admins      []string
 	groupsClaim string                // "": no groups are read
 	roles       map[string]model.Role // the highest of each group, and of everyone
@@ -75,8 +75,7 @@ type admission struct {
 
 // newAdmission checks the settings. The error says which one is wrong.
 func newAdmission(settings OIDC, findUser func(string) (outside.User, error)) (*admission, error) {
-	a := &admission{userClaim: cmp.Or(settings.UserClaim, "preferred_username"),
-		admins: settings.Admins, findUser: findUser}
+	a := &admission{userClaim: settings.UserClaim, admins: settings.Admins, findUser: findUser}
 	if err := errors.Join(a.setNames(settings), a.setRoles(settings)); err != nil {
 		return nil, err
 	}
@@ -84,6 +83,10 @@ func newAdmission(settings OIDC, findUser func(string) (outside.User, error)) (*
 }
 
 func (a *admission) setNames(settings OIDC) error {
+	if a.userClaim == "" {
+		return errors.New("auth.oidc.user_claim is required: name the provider's claim that has the " +
+			"Unix user name, and that users cannot edit")
+	}
 	for _, name := range settings.UserDomains {
 		if !domain.MatchString(lowerASCII(name)) {
 			return fmt.Errorf("auth.oidc.user_domains: %q is not a domain such as example.org", name)
@@ -101,9 +104,8 @@ func (a *admission) setNames(settings OIDC) error {
 		a.names[foldAddress(claim)], a.mapped[user] = user, true
 	}
 	switch {
-	case settings.MinUID == nil && a.mapsNames():
-		a.minUID = defaultMinUID
 	case settings.MinUID == nil:
+		a.minUID = defaultMinUID
 	case *settings.MinUID == 0:
 		return errors.New("auth.oidc.min_uid must be at least 1")
 	default:
@@ -130,16 +132,16 @@ func (a *admission) setRoles(settings OIDC) error {
 	if settings.GroupsClaim != "" && a.groupsClaim == "" {
 		return errors.New("auth.oidc.groups_claim requires a group in admin_groups, user_groups or viewer_groups")
 	}
-	// An empty list admits nobody, so removing the last group does not open the cluster.
 	if settings.UserGroups == nil && settings.ViewerGroups == nil {
-		a.roles[everyone] = model.User
+		return errors.New(`auth.oidc.user_groups is required: list the groups that may use the ` +
+			`cluster, or write ["*"] for everyone whom the provider accepts`)
 	}
 	return nil
 }
 
 func (a *admission) mapsNames() bool { return len(a.domains) > 0 || len(a.names) > 0 }
 
-func (a *admission) needsVerifiedEmail() bool { return a.userClaim == "email" && a.mapsNames() }
+func (a *admission) needsVerifiedEmail() bool { return a.userClaim == "email" }
 
 // isComplete says whether the ID token has every claim that admit reads.
 func (a *admission) isComplete(id claimSet) bool {
@@ -272,14 +274,12 @@ func (a *admission) groupsOf(documents []claimSet) ([]string, error) {
 	return groups, nil
 }
 
-// checkAccount refuses root under another name and, with a minimum UID, system accounts.
+// checkAccount refuses root under another name, and system accounts.
 func (a *admission) checkAccount(name string, role model.Role) error {
 	user, err := a.findUser(name)
 	switch {
 	case err == nil && user.UID == 0:
 		return fmt.Errorf("%s has UID 0, and root cannot sign in", name)
-	case a.minUID == 0:
-		return nil
 	case errors.Is(err, outside.ErrNoAnswer):
 		return err
 	case err != nil && role == model.Viewer:

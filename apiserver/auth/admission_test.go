@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"strings"
@@ -33,11 +34,21 @@ func settingsOf(t *testing.T, text string) (settings OIDC) {
 	return settings
 }
 
+// admitting adds the required settings that the text lacks.
+func admitting(t *testing.T, text string) OIDC {
+	settings := settingsOf(t, text)
+	settings.UserClaim = cmp.Or(settings.UserClaim, "preferred_username")
+	if settings.UserGroups == nil && settings.ViewerGroups == nil {
+		settings.UserGroups = []string{everyone}
+	}
+	return settings
+}
+
 // expectOutcomes maps claims in JSON, with | before those of the user info, to "USER as ROLE" or to
 // a part of the refusal.
 func expectOutcomes(t *testing.T, settings string, cases map[string]string) {
 	t.Helper()
-	a, err := newAdmission(settingsOf(t, settings), findTestUser)
+	a, err := newAdmission(admitting(t, settings), findTestUser)
 	require.NoError(t, err)
 	for text, want := range cases {
 		var documents []claimSet
@@ -58,15 +69,18 @@ func TestWithoutMappingOrGroupsTheClaimIsTheName(t *testing.T) {
 	expectOutcomes(t, "admins: [bob, toor]", map[string]string{
 		`"preferred_username": "ann", "groups": 7`: "ann as user",
 		`"preferred_username": "bob"`:              "bob as admin",
-		`"preferred_username": "Ann@example.org"`:  "Ann@example.org as user",
-		`"preferred_username": "slurm"`:            "slurm as user",
-		`"preferred_username": "slow"`:             "slow as user",
+		`"preferred_username": "Ann@example.org"`:  "does not exist",
+		`"preferred_username": "slurm"`:            "is a system account",
+		`"preferred_username": "slow"`:             "is not responding",
 		`"preferred_username": "root"`:             "not an allowed user name",
 		`"preferred_username": "toor"`:             "has UID 0",
 		`"preferred_username": ["ann"]`:            "no text in the claim",
 		`"name": "ann"`:                            "no text in the claim",
 	})
-	expectOutcomes(t, "user_claim: email", map[string]string{`"email": "ann@example.org"`: "ann@example.org as user"})
+	expectOutcomes(t, "user_claim: email", map[string]string{
+		`"email": "ann.alias", "email_verified": true`: "ann as user",
+		`"email": "ann.alias"`:                         "has not verified",
+	})
 }
 
 func TestAnAliasSignsOnUnderTheNameOfItsAccount(t *testing.T) {
@@ -166,7 +180,7 @@ func TestTheHighestRoleOfTheGroupsCounts(t *testing.T) {
 
 func TestTheRoleOfUsersInNoListedGroup(t *testing.T) {
 	for settings, want := range map[string]string{
-		"admin_groups: [ops]":                      "ann as user",
+		"admin_groups: [ops], user_groups: ['*']":  "ann as user",
 		"user_groups: [hpc], viewer_groups: ['*']": "ann as viewer",
 		"viewer_groups: [staff]":                   "not in a group",
 		"user_groups: []":                          "not in a group",
@@ -223,10 +237,13 @@ func TestInvalidSignOnSettingsAreRefused(t *testing.T) {
 		"user_groups: ['']":                  "user_groups",
 		"groups_claim: roles":                "groups_claim requires",
 	} {
-		_, err := newAdmission(settingsOf(t, settings), findTestUser)
+		_, err := newAdmission(admitting(t, settings), findTestUser)
 		assert.ErrorContains(t, err, want, settings)
 	}
-	_, err := scopesOf(settingsOf(t, "scopes: [profile email]"))
+	_, err := newAdmission(settingsOf(t, "admin_groups: [ops]"), findTestUser)
+	assert.ErrorContains(t, err, "user_claim is required")
+	assert.ErrorContains(t, err, "user_groups is required")
+	_, err = scopesOf(settingsOf(t, "scopes: [profile email]"))
 	assert.ErrorContains(t, err, "invalid scope")
 }
 

@@ -40,18 +40,18 @@ type OIDC struct {
 	ClientID   string   `yaml:"client_id"`
 	SecretFile string   `yaml:"client_secret_file"` // "": a public client
 	PublicURL  string   `yaml:"public_url"`         // of this server, as browsers reach it
-	UserClaim  string   `yaml:"user_claim"`         // holds the user's name in the cluster; default: preferred_username
+	UserClaim  string   `yaml:"user_claim"`         // holds the user's name in the cluster
 	Admins     []string `yaml:"admins"`             // users with the role admin
 
 	Scopes []string `yaml:"scopes"` // beside openid; nil: profile
 
 	UserDomains []string          `yaml:"user_domains"` // NAME@DOMAIN in the user claim is the user NAME
 	UserMap     map[string]string `yaml:"user_map"`     // user names, by the user claim
-	MinUID      *uint32           `yaml:"min_uid"`      // nil: 1000 with one of the two above, else no minimum
+	MinUID      *uint32           `yaml:"min_uid"`      // nil: 1000
 
 	GroupsClaim  string   `yaml:"groups_claim"` // default: groups
 	AdminGroups  []string `yaml:"admin_groups"`
-	UserGroups   []string `yaml:"user_groups"` // nil, and so is ViewerGroups: everyone is a user
+	UserGroups   []string `yaml:"user_groups"` // required, unless ViewerGroups is set
 	ViewerGroups []string `yaml:"viewer_groups"`
 }
 
@@ -68,6 +68,10 @@ type signOn struct {
 
 // NewSignOn serves /auth/. The error says which setting is wrong.
 func NewSignOn(settings OIDC, tokens Options, log *zap.Logger) (http.Handler, error) {
+	return newSignOn(settings, tokens, outside.ThisHost, log)
+}
+
+func newSignOn(settings OIDC, tokens Options, users *outside.Users, log *zap.Logger) (http.Handler, error) {
 	s := &signOn{OIDC: settings, tokens: tokens, log: log}
 	s.PublicURL = strings.TrimSuffix(s.PublicURL, "/")
 	if s.ClientID == "" || !strings.HasPrefix(s.PublicURL, "http") {
@@ -78,7 +82,7 @@ func NewSignOn(settings OIDC, tokens Options, log *zap.Logger) (http.Handler, er
 	if s.Scopes, err = scopesOf(settings); err != nil {
 		return nil, err
 	}
-	if s.admission, err = newAdmission(settings, outside.ThisHost.Find); err != nil {
+	if s.admission, err = newAdmission(settings, users.Find); err != nil {
 		return nil, err
 	}
 	if _, err := s.token("anybody", model.User); err != nil {

@@ -64,7 +64,7 @@ func (p mockProvider) callBack(t *testing.T, settings, query string) (string, *o
 	verifier := newVerifier(t, Options{})
 	core, logs := observer.New(zap.InfoLevel)
 	settings = "issuer: '" + p.serve(t) + "', client_id: xce, public_url: 'http://localhost', " + settings
-	handler, err := NewSignOn(settingsOf(t, settings), verifier.options, zap.New(core))
+	handler, err := newSignOn(admitting(t, settings), verifier.options, verifier.users, zap.New(core))
 	require.NoError(t, err)
 	request := httptest.NewRequest("GET", "/auth/callback?state="+stateOf(testVerifier)+"&"+query, nil)
 	request.AddCookie(&http.Cookie{Name: signOnCookie, Value: testVerifier})

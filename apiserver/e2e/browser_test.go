@@ -89,8 +89,8 @@ func (b *tab) visit(address string) {
 }
 
 func TestSingleSignOnAtARealProvider(t *testing.T) {
-	c := signOnCluster(t, "admins: [bob]", nil)
-	for user, sees := range map[string]string{"ann": "ann, user", "bob": "bob, admin", "root": "not an allowed user name"} {
+	c := signOnCluster(t, "user_claim: preferred_username, user_groups: ['*'], min_uid: 2, admins: [sys]", nil)
+	for user, sees := range map[string]string{"bin": "bin, user", "sys": "sys, admin", "root": "not an allowed user name"} {
 		b := c.browse()
 		b.press("Sign in with")
 		b.fill("[name=login]", user)

@@ -123,6 +123,6 @@ func TestSingleSignOnMapsAddressesAndGroups(t *testing.T) {
 }
 
 func TestSingleSignOnGetsNoGroupsWithoutTheirScope(t *testing.T) {
-	c := signOnCluster(t, "user_groups: [hpc]", map[string]claims{"ann": {"groups": []string{"hpc"}}})
+	c := signOnCluster(t, "user_claim: preferred_username, user_groups: [hpc]", map[string]claims{"ann": {"groups": []string{"hpc"}}})
 	require.Contains(t, c.signOn("ann"), "the sign-on provider named 0 groups")
 }
