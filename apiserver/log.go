@@ -1,11 +1,12 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"sync/atomic"
 	"time"
+	"unicode"
+	"unicode/utf8"
 )
 
 const (
@@ -48,11 +49,25 @@ func (w *lineWriter) run() {
 // Write never waits.
 func (w *lineWriter) Write(line []byte) (int, error) {
 	select {
-	case w.lines <- lineOrMark{line: bytes.Clone(line)}:
+	case w.lines <- lineOrMark{line: escapeControls(line)}:
 	default:
 		w.leftOut.Add(1)
 	}
 	return len(line), nil
+}
+
+// escapeControls copies a line. It writes the characters that could mislead a terminal or its reader
+// as JSON does.
+func escapeControls(line []byte) []byte {
+	escaped := make([]byte, 0, len(line))
+	for _, c := range string(line) {
+		if c != '\t' && c != '\n' && unicode.In(c, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) {
+			escaped = fmt.Appendf(escaped, `\u%04x`, c)
+		} else {
+			escaped = utf8.AppendRune(escaped, c)
+		}
+	}
+	return escaped
 }
 
 // Sync waits until everything is written, but not for long.

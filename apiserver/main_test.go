@@ -145,3 +145,12 @@ func TestALogThatNobodyReadsStopsNobody(t *testing.T) {
 	}
 	t.Fatal("nobody was told")
 }
+
+func TestTheLogEscapesControlsAndDirectionOverrides(t *testing.T) {
+	var out bytes.Buffer
+	log := newLineWriter(&out)
+	_, err := log.Write([]byte("info\té\u009b2J\u202e\u2066\x1b\x7f\r\u2028\x9b\n"))
+	require.NoError(t, err)
+	require.NoError(t, log.Sync())
+	require.Equal(t, "info\té"+`\u009b2J\u202e\u2066\u001b\u007f\u000d\u2028`+"\ufffd\n", out.String())
+}

@@ -267,34 +267,35 @@ func (s *Server) enter(r *http.Request) (leave func(), p *Problem) {
 	case "/livez", "/readyz", "/metrics":
 		return func() {}, nil
 	}
-	busy := func(detail string) *Problem {
-		p := newProblem(http.StatusTooManyRequests, "E_XCE_BUSY", detail, requestID(r.Context()))
-		p.Retryable, p.retryAfter = true, time.Second
-		return p
-	}
-	if !s.limiter.allow(callerOf(r), time.Now()) {
-		s.metrics.refused.WithLabelValues("rate").Inc()
-		return nil, busy(fmt.Sprintf("rate limit of %v requests per second exceeded; try "+
+	ctx, caller := r.Context(), callerOf(r)
+	if !s.limiter.allow(caller, time.Now()) {
+		return nil, s.busy(ctx, "rate", fmt.Sprintf("rate limit of %v requests per second exceeded; try "+
 			"again later", s.options.Rate))
 	}
-	places, what, name, done := s.places, "requests in progress", "concurrent", func() {}
-	if r.URL.Path == eventsPath || r.URL.Query().Has("wait") {
-		places, what, name = s.waiters, "open event streams and long polls", "waiting"
-		caller := callerOf(r)
-		if !s.waiting.take(caller, s.options.WaitingEach) {
-			s.metrics.refused.WithLabelValues("waiting_each").Inc()
-			return nil, busy(fmt.Sprintf("you have reached your limit of %d open event streams "+
-				"and long polls (limits.waiting_each); close some and try again",
-				s.options.WaitingEach))
+	if r.URL.Path != eventsPath && !r.URL.Query().Has("wait") {
+		if !s.places.take(caller, 1) {
+			return nil, s.busy(ctx, "concurrent", fmt.Sprintf("you have used your share of the server's %d "+
+				"requests in progress (limits.concurrent); send fewer at once", s.places.total))
 		}
-		done = func() { s.waiting.giveBack(caller) }
+		return func() { s.places.giveBack(caller, 1) }, nil
+	}
+	if !s.waiting.take(caller, s.options.WaitingEach) {
+		return nil, s.busy(ctx, "waiting_each", fmt.Sprintf("you have reached your limit of %d open event streams "+
+			"and long polls (limits.waiting_each); close some and try again", s.options.WaitingEach))
 	}
 	select {
-	case places <- struct{}{}:
-		return func() { <-places; done() }, nil
+	case s.waiters <- struct{}{}:
+		return func() { <-s.waiters; s.waiting.giveBack(caller) }, nil
 	default:
-		done()
-		s.metrics.refused.WithLabelValues(name).Inc()
-		return nil, busy(fmt.Sprintf("the server has reached its limit of %d %s", cap(places), what))
+		s.waiting.giveBack(caller)
+		return nil, s.busy(ctx, "waiting", fmt.Sprintf("the server has reached its limit of %d open event streams and long polls", cap(s.waiters)))
 	}
+}
+
+// busy counts a refusal by the limit of this name.
+func (s *Server) busy(ctx context.Context, limit, detail string) *Problem {
+	s.metrics.refused.WithLabelValues(limit).Inc()
+	p := newProblem(http.StatusTooManyRequests, "E_XCE_BUSY", detail, requestID(ctx))
+	p.Retryable, p.retryAfter = true, time.Second
+	return p
 }

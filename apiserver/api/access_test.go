@@ -157,15 +157,15 @@ func TestHowFastOneMayAsk(t *testing.T) {
 
 func TestHowManyMayAskAtOnce(t *testing.T) {
 	s := newServerWith(t, Options{Anonymous: me, Concurrent: 2, Waiting: 1})
-	s.places <- struct{}{}
+	s.places.take("ann", 1)
 	require.Equal(t, 200, s.do("GET", "/api/v1/jobs", "").Code)
-	s.places <- struct{}{}
+	s.places.take("bob", 1)
 	s.problem(s.do("GET", "/api/v1/jobs", ""), 429)
 	require.Equal(t, 200, s.do("GET", "/api/v1/jobs?wait=1s", "").Code, "who waits has places of their own")
 	s.waiters <- struct{}{}
 	s.problem(s.do("GET", "/api/v1/events", ""), 429)
 	require.Equal(t, 200, s.do("GET", "/readyz", "").Code)
-	<-s.places
+	s.places.giveBack("ann", 1)
 	require.Equal(t, 200, s.do("GET", "/api/v1/jobs", "").Code)
 }
 

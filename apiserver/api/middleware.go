@@ -80,8 +80,7 @@ func (s *Server) middleware(next http.Handler) http.Handler {
 		}
 		// A client that does not read its answer must not keep its place. Streams set their own.
 		_ = http.NewResponseController(recorder).SetWriteDeadline(time.Now().Add(limit)) //nolint:errcheck // not every writer has one
-		r.Body = http.MaxBytesReader(recorder, r.Body, s.options.BodyBytes+1)            // the operations' own limits answer first
-		next.ServeHTTP(recorder, r)
+		s.serveWithinBudget(next, recorder, r)
 		s.audit(r, recorder.status)
 	})
 }

@@ -75,7 +75,7 @@ func TestRequestsShareOneLookupOfRights(t *testing.T) {
 	for range 20 {
 		answers = append(answers, s.later("/api/v1/whoami", bearer("u")...))
 	}
-	require.Eventually(t, func() bool { return len(s.places) == 20 }, time.Minute, time.Millisecond)
+	require.Eventually(t, func() bool { return s.places.inUse() == 20 }, time.Minute, time.Millisecond)
 	close(s.fake.access.gate)
 	for _, answer := range answers {
 		require.Equal(t, 200, s.comes(answer).Code)

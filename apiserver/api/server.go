@@ -94,7 +94,9 @@ type Server struct {
 	limiter    *limiter
 	rights     *rightsCache
 	metrics    *metrics
-	places     chan struct{} // one a request
+	places     *budget // one a request
+	transit    *budget // in bytes; see bodies.go
+	decoded    *budget
 	waiters    chan struct{} // one a stream of events, or a request that waits for a change
 	waiting    shares        // of these, by caller
 	scans      *turns
@@ -134,7 +136,8 @@ func New(backend Backend, hub *events.Hub, log *zap.Logger, version string, opti
 		options.Samples = &samples.Store{}
 	}
 	s := &Server{backend: backend, hub: hub, log: log, version: version, options: options, limiter: newLimiter(options.Rate, options.Burst),
-		places: make(chan struct{}, options.Concurrent), waiters: make(chan struct{}, options.Waiting),
+		transit: newBudget(max(transitBytes, 4*options.BodyBytes)), decoded: newBudget(max(decodedBytes, 2*options.BodyBytes)),
+		places: newBudget(int64(options.Concurrent)), waiters: make(chan struct{}, options.Waiting),
 		ended: make(chan struct{}), keepout: 15 * time.Second}
 	s.scans = newTurns(maxScans, maxScans, scanPatience,
 		"too many sorted listings are in progress; try again, or sort by id")
