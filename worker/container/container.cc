@@ -162,8 +162,9 @@ absl::StatusOr<Container> resolve_container(const ShepherdSpec& spec, const JobO
   container.job_dir = spec.job.spec.work_dir;
   container.home = variable_or_empty(*env, "HOME");
   container.own_names = options.container_env;
-  container.own_names.insert(container.own_names.end(),
-                             {"CUDA_VISIBLE_DEVICES", "CUDA_DEVICE_ORDER", "ROCR_VISIBLE_DEVICES"});
+  container.own_names.insert(
+      container.own_names.end(),
+      {"CUDA_VISIBLE_DEVICES", "CUDA_DEVICE_ORDER", "ROCR_VISIBLE_DEVICES", "HIP_VISIBLE_DEVICES"});
   add_container_overrides(container, env);
   add_runtime_to_path(container.runtime, env);
   return container;

@@ -1,6 +1,7 @@
 #include "worker/gpu/gpu_scanner.h"
 
 #include <spdlog/spdlog.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -9,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/base/detached.h"
+#include "common/base/site_program.h"
 #include "worker/gpu/gpu_links.h"
 #include "worker/gpu/mig.h"
 
@@ -29,6 +31,18 @@ auto call_alone(const std::shared_ptr<std::atomic<bool>>& busy, Call call)
     turn->reset();
     return answer;
   });
+}
+
+// CUDA would do this with a setuid program, which cannot work in a container or without new
+// privileges. Returns a problem, or "".
+std::string load_unified_memory_driver() {
+  if (access("/dev/nvidia-uvm", F_OK) == 0 && access("/sys/module/nvidia_uvm", F_OK) == 0)
+    return "";
+  const ProgramEnd end = run_site_command({"/usr/bin/env", "nvidia-modprobe", "-u", "-c", "0"}, "",
+                                          {"PATH=/usr/local/bin:/usr/bin:/bin"}, kDriverDeadline);
+  if (end.failure.empty()) return "";
+  return absl::StrCat("CUDA may fail in jobs until the module nvidia_uvm is loaded, because ",
+                      "'nvidia-modprobe -u -c 0' failed: ", end.failure);
 }
 
 }  // namespace
@@ -70,7 +84,11 @@ std::optional<std::vector<Gpu>> GpuScanner::scan() {
     nvlink_domain_.clear();
     return gpus;
   }
-  const bool changed = read_driver(gpus) || incomplete_;
+  const bool has_new_cards = read_driver(gpus), changed = has_new_cards || incomplete_;
+  if (has_new_cards && root_.empty()) {  // any other root has no real driver
+    if (const std::string problem = load_unified_memory_driver(); !problem.empty())
+      spdlog::warn("{}", problem);
+  }
   const bool has_mig = std::any_of(cards_.begin(), cards_.end(),
                                    [](const auto& item) { return !item.second.instances.empty(); });
   if (changed || has_mig || !problems_.empty() || ++scans_since_query_ >= kScansPerQuery)

@@ -317,8 +317,10 @@ void tell_gpus(const ShepherdSpec& spec, bool ruled, std::vector<std::string>* e
   const std::string list =
       joined(spec.gpus_by_number || spec.gpu_uuids.empty() ? numbers : spec.gpu_uuids);
   if (spec.amd_gpus) {
-    // HIP_VISIBLE_DEVICES would select again among these, so it stays unset.
     env->push_back("ROCR_VISIBLE_DEVICES=" + list);
+    // This one selects again among those. Ray refuses to start without it.
+    for (size_t i = 0; i < numbers.size(); ++i) numbers[i] = std::to_string(i);
+    env->push_back("HIP_VISIBLE_DEVICES=" + joined(numbers));
     return;
   }
   env->push_back("CUDA_VISIBLE_DEVICES=" + list);

@@ -133,8 +133,8 @@ TEST(GpuVariables, AreOnlyThoseOfTheVendor) {
   using Env = std::vector<std::string>;
   EXPECT_EQ(variables(false, false),
             (Env{"CUDA_VISIBLE_DEVICES=1,2", "CUDA_DEVICE_ORDER=PCI_BUS_ID"}));
-  EXPECT_EQ(variables(true, false), Env{"ROCR_VISIBLE_DEVICES=1,2"});
-  EXPECT_EQ(variables(true, true), Env{"ROCR_VISIBLE_DEVICES=0,1"});
+  EXPECT_EQ(variables(true, false), (Env{"ROCR_VISIBLE_DEVICES=1,2", "HIP_VISIBLE_DEVICES=0,1"}));
+  EXPECT_EQ(variables(true, true), (Env{"ROCR_VISIBLE_DEVICES=0,1", "HIP_VISIBLE_DEVICES=0,1"}));
 }
 
 TEST(GpuVariables, NameWholeCardsAsTheSiteChooses) {

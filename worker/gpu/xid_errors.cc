@@ -15,6 +15,7 @@ namespace {
 
 constexpr uint32_t kFirstUserPriority = 8;  // of a record; only the kernel can use lower ones
 constexpr uint32_t kFirstLinkXid = 144, kLastLinkXid = 150, kRecoveryActionXid = 154;
+constexpr uint32_t kMemoryRetiredXid = 63, kContainedErrorXid = 94;
 constexpr GpuSeverity kFault = GpuSeverity::kFault, kWarning = GpuSeverity::kWarning;
 
 struct Meaning {
@@ -123,6 +124,13 @@ std::optional<XidRecord> parse_xid_record(std::string_view line) {
     return std::nullopt;
   if (const Meaning* const meaning = meaning_of(xid, error.second); meaning != nullptr) {
     record.error = {xid, meaning->severity, absl::StrCat("Xid ", xid, " (", meaning->text, ")")};
+    // The driver ends that instance's programs, and the other instances have their own memory.
+    if (xid == kDoubleBitXid && absl::StrContains(place.first, " GPU-I:"))
+      record.error.severity = kWarning;
+    return record;
+  }
+  if (xid == kMemoryRetiredXid || xid == kContainedErrorXid) {
+    record.kind = XidRecord::Kind::kContained;
     return record;
   }
   if (xid != kRecoveryActionXid) return std::nullopt;
@@ -161,6 +169,11 @@ std::string CardErrors::encode() const {
 
 void CardErrors::apply(const XidRecord& record) {
   if (record.kind == XidRecord::Kind::kCardRecovered) return errors_.clear();
+  if (record.kind == XidRecord::Kind::kContained) {
+    for (XidError& error : errors_)
+      if (error.number == kDoubleBitXid) error.severity = kWarning;
+    return;
+  }
   if (record.kind == XidRecord::Kind::kLinksRecovered) {
     const auto is_over = [](const XidError& error) {
       return error.number == kRecoveryActionXid || is_about_links(error.number);

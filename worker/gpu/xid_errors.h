@@ -13,6 +13,8 @@
 
 namespace xce::worker {
 
+inline constexpr uint32_t kDoubleBitXid = 48;
+
 struct XidError {
   uint32_t number = 0;
   GpuSeverity severity = GpuSeverity::kFault;
@@ -22,6 +24,7 @@ struct XidError {
 struct XidRecord {
   enum class Kind {
     kError,
+    kContained,       // the card has retired the memory that had an error
     kLinksRecovered,  // the driver withdraws a request that was about the card's links
     kCardRecovered,   // it withdraws a request for a reset or reboot
   };

@@ -47,7 +47,7 @@ TEST(XidErrors, OfTheHardwareNameTheCardButNoProcess) {
 }
 
 TEST(XidErrors, OfAProgramLeaveTheCardInService) {
-  for (const char* xid : {"13", "31", "43", "45", "63", "94", "7900"})
+  for (const char* xid : {"13", "31", "43", "45", "7900"})
     EXPECT_EQ(fault_in(std::string("NVRM: Xid (PCI:0000:3b:00): ") + xid + ", pid=79, x"), "none");
   EXPECT_EQ(fault_in("NVRM: Xid (PCI:0000:5f:00): 145, name=a Fatal b, RLW Nonfatal XC0"), "none");
 }
@@ -70,6 +70,17 @@ TEST(XidErrors, StopJobsOnlyIfTheCardCannotContinue) {
     EXPECT_EQ(outcome_of({xid + ", x"}), "drains") << xid;
     EXPECT_EQ(outcome_of({xid + ", x", "79, x", xid + ", x"}), "fails") << xid;
   }
+}
+
+TEST(XidErrors, ThatTheCardHasContainedLetItsJobsFinish) {
+  for (const std::string xid : {"63", "94"}) {
+    EXPECT_EQ(outcome_of({xid + ", x"}), "serves") << xid;
+    EXPECT_EQ(outcome_of({"48, x", xid + ", x"}), "drains") << xid;
+    EXPECT_EQ(outcome_of({"48, x", "95, x", xid + ", x"}), "fails") << xid;
+  }
+  EXPECT_EQ(outcome_of({"48, x", "64, x"}), "fails");
+  EXPECT_EQ(parse_xid_record("4,7,9,-;NVRM: Xid (PCI:0000:3b:00 GPU-I:05): 48, x")->error.severity,
+            GpuSeverity::kWarning);
 }
 
 TEST(RecoveryActions, StopJobsUnlessTheDriverLetsThemFinish) {

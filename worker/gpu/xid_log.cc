@@ -22,6 +22,8 @@ namespace {
 
 constexpr char kPositionFile[] = ".position";
 constexpr size_t kMaxRecordBytes = 8192;  // the kernel refuses a smaller buffer
+// Well within the time for which the primary awaits evidence about a failed job.
+constexpr std::chrono::milliseconds kContainmentWait{750};
 
 }  // namespace
 
@@ -64,6 +66,7 @@ std::vector<XidRecord> XidLog::read_new_records() {
 }
 
 void XidLog::apply_new_records() {
+  const bool are_fresh = static_cast<bool>(log_);
   if (!log_) log_.reset(open(options_.kernel_log.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   if (!log_) {
     const char* const error = std::strerror(errno);
@@ -78,6 +81,8 @@ void XidLog::apply_new_records() {
     if (!skips_old_errors_) {
       CardErrors& errors = cards_[record.card];
       const std::string before = errors.encode();
+      if (are_fresh && record.error.number == kDoubleBitXid && errors.evidence().fault.empty())
+        undecided_until_[record.card] = std::chrono::steady_clock::now() + kContainmentWait;
       errors.apply(record);
       if (errors.encode() != before) unsaved_.insert(record.card);
       if (errors.empty()) cards_.erase(record.card);
@@ -99,7 +104,12 @@ CardFaults XidLog::read() {
   }
   apply_new_records();
   CardFaults faults;
-  for (const auto& [card, errors] : cards_) faults[card] = errors.evidence();
+  for (auto [card, errors] : cards_) {
+    const auto undecided = undecided_until_.find(card);
+    if (undecided != undecided_until_.end() && std::chrono::steady_clock::now() < undecided->second)
+      errors.apply({0, card, XidRecord::Kind::kContained, {}});
+    faults[card] = errors.evidence();
+  }
   return faults;
 }
 

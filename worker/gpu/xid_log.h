@@ -8,6 +8,7 @@
 #ifndef XCE_WORKER_GPU_XID_LOG_H_
 #define XCE_WORKER_GPU_XID_LOG_H_
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -51,6 +52,8 @@ class XidLog {
   UniqueFd log_;
   std::string partial_line_;
   std::map<std::string, CardErrors> cards_;
+  // By card: until then, a new double-bit error may still turn out to be contained.
+  std::map<std::string, std::chrono::steady_clock::time_point> undecided_until_;
   std::set<std::string> unsaved_;  // cards
   uint64_t next_sequence_ = 0;     // errors before it have been handled
   std::string saved_position_;     // "": there is no such file

@@ -186,6 +186,15 @@ std::vector<uint32_t> cores_of(const Plan& plan, size_t task) {
   return {first, first + static_cast<std::ptrdiff_t>(each)};
 }
 
+// "0,1" for "4,7".
+static std::string positions_in(const std::string& list) {
+  if (list.empty()) return "";
+  std::string positions = "0";
+  const auto commas = std::count(list.begin(), list.end(), ',');
+  for (int position = 1; position <= commas; ++position) positions += StrCat(",", position);
+  return positions;
+}
+
 Settings settings_of(const Plan& plan, const Variables& variable, size_t task) {
   const std::vector<uint32_t>& ranks = plan.ranks();
   const std::string rank = StrCat(ranks[task]), local = StrCat(task), place = StrCat(plan.place),
@@ -198,8 +207,11 @@ Settings settings_of(const Plan& plan, const Variables& variable, size_t task) {
        {"CUDA_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", "SLURM_STEP_GPUS", "XCE_GPU_UUIDS",
         "XCE_GPU_PCI_ADDRESSES"}) {
     const bool binds = plan.gpus != 0 || plan.gpu_binding.binds() || !plan.gpu_cores.empty();
-    if (binds && variable(name) != nullptr)
-      out.emplace_back(name, gpus_of_task(plan, variable(name), task));
+    if (!binds || variable(name) == nullptr) continue;
+    const std::string own = gpus_of_task(plan, variable(name), task);
+    out.emplace_back(name, own);
+    if (std::string(name) == "ROCR_VISIBLE_DEVICES")
+      out.emplace_back("HIP_VISIBLE_DEVICES", positions_in(own));
   }
   if (variable(xce::layout::kRankVariables) != nullptr) {
     const char* master =

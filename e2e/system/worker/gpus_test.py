@@ -63,7 +63,7 @@ class GpusTest(ClusterTest):
         (machine.HOME / "script").write_text(script)
         return self.sh(f"srun --quiet {options} sh script").split()
 
-    def test_amd_tasks_get_one_variable_and_their_own_gpu(self) -> None:
+    def test_amd_tasks_get_their_own_gpu(self) -> None:
         as_root(AMD)
         self.addCleanup(as_root, "umount /sys/class; rm -r /dev/kfd /dev/dri")
         self.addCleanup(self.start_worker("amd").terminate)
@@ -72,9 +72,12 @@ class GpusTest(ClusterTest):
         self.env["HIP_VISIBLE_DEVICES"] = self.env["CUDA_VISIBLE_DEVICES"] = "7"
         self.assertCountEqual(
             self.run_job("-w amd -n 2 --gpus-per-task 1", VARIABLES),
-            [f"ROCR_VISIBLE_DEVICES={first}", f"ROCR_VISIBLE_DEVICES={first + 1}"],
+            [f"ROCR_VISIBLE_DEVICES={first + task}" for task in (0, 1)]
+            + ["HIP_VISIBLE_DEVICES=0"] * 2,
         )
-        self.assertEqual(self.run_job("-w amd", VARIABLES), ["ROCR_VISIBLE_DEVICES="])
+        self.assertCountEqual(
+            self.run_job("-w amd", VARIABLES), ["ROCR_VISIBLE_DEVICES=", "HIP_VISIBLE_DEVICES="]
+        )
         if self.isolates("amd"):
             opened = self.run_job("-w amd --gres gpu:1", OPEN_DEVICES)
             self.assertEqual(opened, ["renderD129", "kfd"])
