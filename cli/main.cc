@@ -21,6 +21,7 @@
 #include "model/codes/coded_status.h"
 #include "model/text/parse.h"
 #include "model/text/words.h"
+#include "submission/native/options.h"
 #include "submission/native/pasted_dashes.h"
 
 namespace xce::cli {
@@ -68,6 +69,8 @@ void add_global_options(CLI::App* app, GlobalOptions* global) {
 }
 
 absl::StatusOr<Context> context_of(const GlobalOptions& global, const SplitArguments& split) {
+  if (split.command != nullptr && split.command->takes_tail)
+    RETURN_IF_ERROR(check_short_name(split.own));
   Context context;
   context.json = global.json || global.output == "json" || split.json;
   context.tail = split.tail;

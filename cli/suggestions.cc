@@ -11,7 +11,6 @@
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
-#include "libxce/client/change_checks.h"
 #include "model/codes/cli.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/jobs.h"
@@ -145,10 +144,6 @@ void warn_of_unknown_names(Session& session, const JobFilter& filter) {
   const Viewer viewer = read_access(session).value_or(AccessInfo()).viewer;
   if (viewer.hides_jobs && filter.user != viewer.user)
     complain("other users' jobs are private on this cluster");
-}
-
-void suggest_resources(Session& session, const JobSpec& spec) {
-  for (const std::string& hint : client::resource_hints(session.ctx(), spec)) complain(hint);
 }
 
 }  // namespace xce::cli

@@ -15,9 +15,6 @@ absl::Status with_suggestion(const absl::Status& error, Connection connection);
 // Explains an empty selection: warns if the filter's queue or host does not exist.
 void warn_of_unknown_names(Session& session, const JobFilter& filter);
 
-// For each resource of the job that no host has, names the similar ones that hosts do have.
-void suggest_resources(Session& session, const JobSpec& spec);
-
 }  // namespace xce::cli
 
 #endif  // XCE_CLI_SUGGESTIONS_H_

@@ -13,8 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   job.set_what(bytes, {"a"});
   job.set_default_name("job.sh");
   job.set_current_dir("/tmp");
-  const char* const environment[] = {"HOME=/", nullptr};
-  if (!job.set_options(*options).ok() || !job.set_environment(*options, environment).ok()) return 0;
+  if (!job.set_options(*options).ok() || !job.set_environment(*options, {"HOME=/"}).ok()) return 0;
   const auto spec = job.spec();
   if (spec.ok()) xce::fuzz::require(spec->cpus >= 1, "a job has a processor");
   return 0;

@@ -14,6 +14,7 @@
 #include "model/json/json.h"
 #include "model/text/parse.h"
 #include "model/text/words.h"
+#include "submission/inheritance/inheritance.h"
 
 namespace xce::cli {
 namespace {
@@ -199,12 +200,11 @@ Repl::Reply Repl::jobsub(const Words& words) {
   const auto dashes = std::find(words.begin(), words.end(), "--");
   if (dashes == words.end() || dashes + 1 == words.end() || dashes - words.begin() > 2)
     return invalid("usage: jobsub [NAME] -- COMMAND...");
-  char dir[4096] = "/";
-  if (::getcwd(dir, sizeof(dir)) == nullptr) dir[1] = '\0';
+  ASSIGN_OR_RETURN(const Inheritance own, own_inheritance());
   JobSpec spec;
   spec.name = dashes - words.begin() == 2 ? words[1] : *(dashes + 1);
-  spec.work_dir = dir;
   spec.body = std::make_shared<const JobBody>(JobBody{"", Words(dashes + 1, words.end()), {}});
+  inherit(own, &spec);
   ASSIGN_OR_RETURN(const auto made, read<Result>([&](xcecli_ctx_t ctx, Result* out) {
                      return client::write(ctx, spec, out);
                    }));

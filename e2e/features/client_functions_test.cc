@@ -299,6 +299,7 @@ void ClientFunctions::of_fields_by_name(xcecli_ctx_t ctx) {
   DO(xce_fields_set_bool, fields, "hold", true);
   DO(xce_fields_set_text, fields, "comment", "by \"name\"");
   xce_submitted_t made{};
+  DO(xcecli_jobsub_here, ctx, &spec, fields, &made);
   DO(xcecli_jobsub_with, ctx, &spec, fields, &made);
   CALL(xce_free_fields, fields);
 

@@ -16,7 +16,9 @@
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
 #include "model/codes/client.h"
+#include "model/codes/coded_status.h"
 #include "model/json/json.h"
+#include "submission/inheritance/inheritance.h"
 #include "xce/fields.h"
 
 struct xce_fields {
@@ -33,6 +35,23 @@ int set_field(xce_fields_t* fields, const char* name, Json value) {
   if (!utf8::is_valid(name)) return refuse(-EILSEQ, code::kFieldNameNotUtf8());
   fields->values[name] = std::move(value);
   return 0;
+}
+
+// `more` and `from` may be null.
+int submit_with_fields(xcecli_ctx_t ctx, const xce_job_spec_t* spec, const xce_fields_t* more,
+                       const Inheritance* from, xce_submitted_t* out) {
+  if (ctx == nullptr || spec == nullptr || !is_readable(*spec)) return refuse_null();
+  JobSpec merged = spec_from_c(*spec);
+  try {
+    if (more != nullptr) read_spec_fields(parse_request(json_text(more->values).c_str()), &merged);
+  } catch (const BadRequest& bad) {
+    return refuse(-EINVAL, bad.reason());
+  }
+  if (from != nullptr) inherit(*from, &merged);
+  Result result;
+  const int rc = write(ctx, merged, &result);
+  if (rc >= 0 && out != nullptr) *out = {result.job, result.count, result.existing};
+  return rc;
 }
 
 // Null if there is nothing at `path`.
@@ -170,18 +189,14 @@ int xce_event_fields(const xce_event_t* event, xce_fields_t** out) {
 
 int xcecli_jobsub_with(xcecli_ctx_t ctx, const xce_job_spec_t* spec, const xce_fields_t* more,
                        xce_submitted_t* out) {
-  if (ctx == nullptr || spec == nullptr || more == nullptr || !is_readable(*spec))
-    return refuse_null();
-  xce::JobSpec merged = spec_from_c(*spec);
-  try {
-    xce::read_spec_fields(xce::parse_request(xce::json_text(more->values).c_str()), &merged);
-  } catch (const xce::BadRequest& bad) {
-    return refuse(-EINVAL, bad.reason());
-  }
-  xce::Result result;
-  const int rc = xce::client::write(ctx, merged, &result);
-  if (rc >= 0 && out != nullptr) *out = {result.job, result.count, result.existing};
-  return rc;
+  return more == nullptr ? refuse_null() : submit_with_fields(ctx, spec, more, nullptr, out);
+}
+
+int xcecli_jobsub_here(xcecli_ctx_t ctx, const xce_job_spec_t* spec, const xce_fields_t* more,
+                       xce_submitted_t* out) {
+  const absl::StatusOr<xce::Inheritance> own = xce::own_inheritance();
+  if (!own.ok()) return refuse(-EINVAL, xce::coded_text_of(own.status()));
+  return submit_with_fields(ctx, spec, more, &*own, out);
 }
 
 int xcecli_call(xcecli_ctx_t ctx, const char* operation, const xce_fields_t* request,

@@ -9,10 +9,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
+#include "common/base/utf8.h"
 #include "common/calendar/time_text.h"
 #include "libxce/client/access.h"
-#include "libxce/client/change_checks.h"
 #include "libxce/client/corrections.h"
 #include "libxce/client/json_mistakes.h"
 #include "libxce/client/listed_reservations.h"
@@ -27,11 +28,14 @@
 #include "libxce/client/workload_json.h"
 #include "model/codes/cli.h"
 #include "model/codes/client.h"
+#include "model/codes/coded_status.h"
 #include "model/codes/jobs.h"
+#include "model/codes/mistakes.h"
 #include "model/json/access.h"
 #include "model/json/array_description.h"
 #include "model/json/json.h"
 #include "model/json/pools.h"
+#include "submission/inheritance/inheritance.h"
 #include "submission/native/options.h"
 #include "model/wire/redaction.h"
 
@@ -282,17 +286,25 @@ void add_mistakes(const std::vector<std::string>& mistakes, Json* answer) {
   for (const std::string& mistake : mistakes) add_notice(code::kLikelyMistake(mistake), answer);
 }
 
-// `sheet_warnings` are those of read_job_to_submit().
-void add_job_warnings(const JobSpec& spec, const std::vector<std::string>& sheet_warnings,
-                      Json* answer) {
-  for (const std::string& warning : sheet_warnings)
-    add_notice(code::kSampleSheetWarning(warning), answer);
-  add_mistakes(likely_mistakes_in(spec), answer);
+// The fields that a job would inherit from this process. JSON can carry only UTF-8.
+int inheritance(JsonCall* call) {
+  const absl::StatusOr<Inheritance> own = own_inheritance();
+  if (!own.ok()) return refuse(-EINVAL, coded_text_of(own.status()));
+  if (!utf8::is_valid(own->directory))
+    return refuse(-EINVAL, code::kCurrentDirectoryGone("its name is not in UTF-8"));
+  JobSpec spec;
+  inherit_umask_and_limits(*own, &spec);
+  call->answer = {{"work_dir", own->directory},
+                  {"env", Json::array()},
+                  {"umask", absl::StrFormat("%03o", own->umask)},
+                  {"resource_limits", spec.options->resource_limits}};
+  for (const std::string& entry : own->environment)
+    if (utf8::is_valid(entry)) call->answer["env"].push_back(entry);
+  return 0;
 }
 
 int submit(JsonCall* call) {
-  std::vector<std::string> warnings;
-  JobSpec spec = read_job_to_submit(call->request, &warnings);
+  JobSpec spec = read_job_to_submit(call->request);
   // Defaults differ between releases, but a repeated request must have the same hash in all.
   spec.body_hash = body_hash(spec);
   if (call->request.value("create_output_dirs", JsonRequest()).is_null())
@@ -313,20 +325,14 @@ int submit(JsonCall* call) {
   const bool array = !spec.array.empty();
   if (array) made.count = static_cast<uint32_t>(spec.array.size());
   call->answer = json_of(made, array || (spec.step != nullptr && made.count > 1));
-  add_job_warnings(spec, warnings, &call->answer);
   add_notice(result.message, &call->answer);
-  if (may_lack_resources(result.message)) add_mistakes(resource_hints(call->ctx, spec), &call->answer);
   return 0;
 }
 
 int dry_run(JsonCall* call) {
-  std::vector<std::string> warnings;
-  const JobSpec spec = read_job_to_submit(call->request, &warnings);
+  const JobSpec spec = read_job_to_submit(call->request);
   if (call->ctx == nullptr) return 0;
-  if (const int rc = explain_submission(call->ctx, spec, &call->answer); rc < 0) return rc;
-  add_job_warnings(spec, warnings, &call->answer);
-  add_mistakes(resource_hints(call->ctx, spec), &call->answer);
-  return 0;
+  return std::min(explain_submission(call->ctx, spec, &call->answer), 0);
 }
 
 int change(JsonCall* call, const Op& op) {
@@ -377,6 +383,7 @@ const struct {
      }},
     {"parse_time", parse_time},
     {"workload", workload_sums},
+    {"inheritance", inheritance},
     {"jobsub", submit},
     {"jobctrl", [](JsonCall* c) { return change(c, read_json<JobControl>(c->request)); }},
     {"jobmodify", [](JsonCall* c) { return change(c, read_job_change(c->request)); }},

@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "libxce/client/change_checks.h"
-#include "libxce/client/parse_submission.h"
 #include "model/accounting/quota.h"
 #include "model/review/doubtful_values.h"
 #include "model/settings/setting_syntax.h"
@@ -20,10 +19,7 @@ using Lines = std::vector<std::string>;
 
 Lines warnings_about_jobs(xcecli_ctx_t ctx, const JobControl& control) {
   Lines lines;
-  if (control.action == JobAction::kModify) {
-    lines = likely_mistakes_in(control.modify);
-    for (std::string& hint : resource_hints(ctx, control.modify)) lines.push_back(std::move(hint));
-  } else if (control.action == JobAction::kKill) {
+  if (control.action == JobAction::kKill) {
     for (const Job& job : ended_series(ctx, control.ids)) lines.push_back(end_of_series_text(job));
   }
   return lines;

@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -19,7 +21,6 @@
 #include "submission/native/directives.h"
 #include "submission/native/options.h"
 #include "submission/native/sample_sheet.h"
-#include "submission/native/submit_mistakes.h"
 #include "submission/slurm/script_options.h"
 #include "submission/slurm/sizes.h"
 #include "submission/slurm/submit.h"
@@ -90,7 +91,8 @@ void add_json_option(const std::string& key, const JsonRequest& value, cli::Subm
     throw BadRequest(code::kTooManyOptionValues(key, kMaxOptionValues));
   }
   for (const JsonRequest& item : is_list ? value : JsonRequest::array({value})) {
-    const absl::Status added = to->add(*option, typed_text(key, item));
+    const char* const unit = option->name() == "--time" && item.is_number() ? "s" : "";
+    const absl::Status added = to->add(*option, typed_text(key, item) + unit);
     if (!added.ok()) throw BadRequest(code::kInvalidOptionValue(key, added.message()));
   }
 }
@@ -112,7 +114,7 @@ JobSpec job_of_options(const cli::SubmitOptions& options) {
   }
   cli::Submission job;
   require_ok(job.set_options(options));
-  require_ok(job.set_environment(options, nullptr));
+  require_ok(job.set_environment(options, {}));
   JobSpec spec = value_or_refuse(job.spec());
   for (const cli::DependencyRef& ref : job.dependency_refs()) {
     add_whole_job(ref.kind, ref.job, 0, &spec);
@@ -156,7 +158,7 @@ void check_without_sbatch(const slurm::Given& given) {
   for (const char* option : {"nodelist", "exclude"}) {
     if (absl::StrContains(given.text(option), '/')) refuse(absl::StrCat("--", option, "=FILE"));
   }
-  if (given.has("chdir") && !absl::StartsWith(given.text("chdir"), "/")) {
+  if (given.has("chdir") && given.text("chdir").find_first_of("/~") != 0) {
     refuse("--chdir with a relative path");
   }
   if (given.has("mail-type") && !given.has("mail-user")) refuse("--mail-type without --mail-user");
@@ -183,10 +185,6 @@ JobSpec job_of_sbatch_script(const std::string& name, const std::string& script,
   auto asked = value_or_refuse(slurm::submission_of(given, around, {"job", script}, &why));
   warnings->insert(warnings->end(), asked.warnings.begin(), asked.warnings.end());
   JobSpec spec = std::move(asked.spec);
-  for (const char* option : {"input", "output", "error", "chdir"}) {
-    cli::warn_of_unexpanded_path(absl::StrCat("--", option), given.text(option), warnings);
-  }
-  cli::warn_of_past_begin(spec.options->begin_ms, around.now_ms, warnings);
   set_queues(asked.queues, &spec);
   for (const slurm::Awaited& one : asked.awaited) {
     add_whole_job(one.kind, one.job, one.delay_s, &spec);
@@ -250,11 +248,10 @@ Json parse_submission(const JsonRequest& request) {
   if (has_lines) require_ok(cli::check_script(name, script, XCE_MAX_SCRIPT_BYTES));
   const bool is_sbatch = has_lines && dialect == "#SBATCH";
   if (has_lines && !is_sbatch) {
-    options = merge(options, value_or_refuse(cli::options_of_script(name, script, &warnings)));
+    options = merge(options, value_or_refuse(cli::options_of_script(name, script)));
   }
   Json fields = fields_of(is_sbatch ? job_of_sbatch_script(name, script, options, &warnings)
                                     : job_of_options(options));
-  if (!is_sbatch) cli::warn_of_submit_mistakes(options, absl::ToUnixMillis(absl::Now()), &warnings);
   if (!text.is_null()) fields["script"] = script;
   Json answer = {{"fields", nullptr},
                  {"warnings", warnings},
@@ -263,22 +260,18 @@ Json parse_submission(const JsonRequest& request) {
   return answer;
 }
 
-JobSpec read_job_to_submit(JsonRequest request, std::vector<std::string>* warnings) {
+JobSpec read_job_to_submit(JsonRequest request) {
   const JsonRequest sheet = take_member(&request, "sheet", JsonRequest::value_t::string);
   JobSpec spec = read_submission(request);
   if (!sheet.is_null()) {
     const auto& text = sheet.get_ref<const std::string&>();
-    require_ok(
-        cli::attach_sheet(value_or_refuse(cli::read_sample_sheet("sheet", text, warnings)), &spec));
+    const bool rows_are_chosen = !spec.array.empty();
+    require_ok(cli::attach_sheet(
+        value_or_refuse(cli::read_sample_sheet("sheet", text, rows_are_chosen)), &spec));
   }
-  cli::warn_of_shared_output(spec, warnings);
+  // Slurm lets tasks share a file.
+  if (!spec.options->slurm) require_ok(cli::check_array_output(spec));
   return spec;
-}
-
-std::vector<std::string> likely_mistakes_in(const JobSpec& spec) {
-  Warnings warnings;
-  cli::warn_of_field_mistakes(spec, absl::ToUnixMillis(absl::Now()), &warnings);
-  return warnings;
 }
 
 }  // namespace xce::client

@@ -4,9 +4,6 @@
 #ifndef XCE_LIBXCE_CLIENT_PARSE_SUBMISSION_H_
 #define XCE_LIBXCE_CLIENT_PARSE_SUBMISSION_H_
 
-#include <string>
-#include <vector>
-
 #include "model/json/json.h"
 
 namespace xce::client {
@@ -15,10 +12,7 @@ namespace xce::client {
 Json parse_submission(const JsonRequest& request);
 
 // The request of the operation jobsub: read_submission(), with a sample sheet. Throws BadRequest.
-JobSpec read_job_to_submit(JsonRequest request, std::vector<std::string>* warnings);
-
-// Warnings about the values of such a job that are valid, but probably not what was meant.
-std::vector<std::string> likely_mistakes_in(const JobSpec& spec);
+JobSpec read_job_to_submit(JsonRequest request);
 
 }  // namespace xce::client
 

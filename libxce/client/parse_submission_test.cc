@@ -4,7 +4,6 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 
 namespace xce::client {
 namespace {
@@ -85,37 +84,12 @@ TEST(ParseSubmission, WarnsThatLimitsAreNotPropagated) {
   EXPECT_EQ(warnings("NONE"), "[]");
 }
 
-TEST(ParseSubmission, WarnsOfLikelyMistakesInOptionsAndLines) {
-  const auto script = [](const char* line) {
-    return JsonRequest{{"script", absl::StrCat("#!/bin/sh\n", line, "\n")}};
-  };
-  for (const auto& [request, warning] : std::vector<std::pair<JsonRequest, std::string>>{
-           {{{"options", {{"afterok", ""}}}}, "--afterok is empty"},
-           {script("#XCE -o ~/log"), "--output ~/log: '~' is not expanded"},
-           {script("#SBATCH -e $HOME/log"), "--error $HOME/log: variables are not expanded"},
-           {script("#SBATCH --begin=2020-01-01"), "the time in --begin was"}}) {
-    const Json warnings = parse_submission(request)["warnings"];
-    EXPECT_EQ(warnings.size(), 1U) << request;
-    EXPECT_TRUE(absl::StrContains(warnings.dump(), warning)) << warnings;
-  }
-}
-
-TEST(ParseSubmission, NamesTheKeysOfLikelyMistakesInAJob) {
-  const auto mistakes = [](const char* key, const char* value) {
-    return absl::StrJoin(likely_mistakes_in(read_submission({{"command", {"true"}}, {key, value}})),
-                         "\n");
-  };
-  for (const char* key : {"stdin_path", "stdout_path", "stderr_path", "work_dir"}) {
-    EXPECT_TRUE(absl::StartsWith(mistakes(key, "/home/~/a"), key)) << key;
-    EXPECT_EQ(mistakes(key, "/home/a~"), "") << key;
-  }
-  EXPECT_TRUE(absl::StrContains(mistakes("begin_time", "2020-01-01T00:00:00Z"), "begin_time was"));
-  EXPECT_EQ(mistakes("begin_time", "2100-01-01T00:00:00Z"), "");
-}
-
 TEST(ParseSubmission, RefusesWhatItCannotHonor) {
   for (const auto& [text, error] : std::vector<std::pair<std::string, std::string>>{
            {of_option("memory", "lots"), "invalid memory: 'lots'"},
+           {of_option("afterok", ""), "a job ID is empty"},
+           {of_option("time", "90"), "'90' has no unit"},
+           {of_lines("#XCE -c2\n#SBATCH -c4"), "do not read #SBATCH lines"},
            {of_option("memroy", 1), "did you mean 'memory'?"},
            {of_lines("#XCE --env HOME"), "--env HOME has no value"},
            {of_lines("#XCE --sheet /etc/passwd"), "--sheet names a file"},
@@ -140,9 +114,7 @@ TEST(ParseSubmission, ConvertsAScriptWithoutReadingItsLines) {
 }
 
 TEST(ParseSubmission, ASheetMakesAnArray) {
-  std::vector<std::string> warnings;
-  const JobSpec spec =
-      read_job_to_submit({{"command", {"true"}}, {"sheet", "id\na\nb\n"}}, &warnings);
+  const JobSpec spec = read_job_to_submit({{"command", {"true"}}, {"sheet", "id\na\nb\n"}});
   EXPECT_EQ(spec.array.size(), 2U);
   EXPECT_EQ(spec.options->sheet_columns, std::vector<std::string>{"XCE_ROW_ID"});
 }

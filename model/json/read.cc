@@ -180,7 +180,7 @@ JobSpec read_submission(const JsonRequest& from) {
   read_array(&in, &spec);
   read_queues(&spec);
   in.finish();
-  if (!spec.work_dir.empty() && spec.work_dir[0] != '/')
+  if (!spec.work_dir.empty() && spec.work_dir[0] != '/' && spec.work_dir[0] != '~')
     throw BadRequest(code::kWorkDirNotAbsolute());
   for (const Dependency& dependency : spec.dependencies)
     if ((dependency.job == 0) != (dependency.kind == DependencyKind::kSingleton))

@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "common/base/utf8.h"
 #include "model/text/parse.h"
 #include "model/text/words.h"
 
@@ -23,6 +24,10 @@ bool read_mark(std::string_view line, std::string_view mark, MarkedLine* to) {
   to->misspelled = punctuated || start != mark;
   if (to->misspelled) return after_blanks(to->rest.substr(punctuated ? 1 : 0)).substr(0, 1) == "-";
   return next.empty() || next == "-" || blank_bytes(to->rest) != 0;
+}
+
+bool has_utf16_mark(std::string_view bytes) {
+  return bytes.substr(0, 2) == "\xff\xfe" || bytes.substr(0, 2) == "\xfe\xff";
 }
 
 // The #! line that a script of this name most likely needs.
@@ -57,6 +62,19 @@ std::string convert_script(std::string_view name, std::string* bytes, size_t max
                       "; the job runs a converted copy");
 }
 
+absl::Status check_utf8(std::string_view bytes) {
+  if (has_utf16_mark(bytes)) return absl::InvalidArgumentError("is in UTF-16; save it as UTF-8");
+  for (int number = 1; !bytes.empty(); ++number) {
+    const std::string_view line = bytes.substr(0, bytes.find_first_of("\r\n"));
+    if (!utf8::is_valid(line))
+      return absl::InvalidArgumentError(
+          absl::StrCat("is not valid UTF-8 on line ", number, "; save it as UTF-8"));
+    bytes.remove_prefix(line.size());
+    bytes.remove_prefix(bytes.substr(0, 2) == "\r\n" ? 2 : std::min<size_t>(1, bytes.size()));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status check_script(std::string_view name, std::string_view bytes, size_t max_bytes) {
   const std::string who(name);
   if (bytes.empty()) {
@@ -68,15 +86,12 @@ absl::Status check_script(std::string_view name, std::string_view bytes, size_t 
                                                    max_bytes,
                                                    " bytes; move its data to a separate file"));
   }
-  if (bytes.substr(0, 2) == "\xff\xfe" || bytes.substr(0, 2) == "\xfe\xff")
-    return absl::InvalidArgumentError(absl::StrCat(who, " is in UTF-16; save it as UTF-8"));
-  if (bytes.substr(0, 4) ==
-          "\x7f"
-          "ELF" ||
-      bytes.find('\0') != std::string_view::npos) {
+  if (bytes.substr(0, 4) == "\177ELF" || (!has_utf16_mark(bytes) && bytes.find('\0') != std::string_view::npos)) {
     return absl::InvalidArgumentError(absl::StrCat(
         who, " is a binary file, not a script; run it with 'xce submit -- ", who, "'"));
   }
+  if (const absl::Status text = check_utf8(bytes); !text.ok())
+    return absl::InvalidArgumentError(absl::StrCat(who, " ", text.message()));
   if (bytes.substr(0, 2) != "#!") {
     return absl::InvalidArgumentError(
         absl::StrCat(who, " has no #! line; add a first line such as ", first_line_for(name)));
@@ -127,13 +142,15 @@ std::string with_plain_blanks(std::string_view line) {
 
 std::vector<MarkedLine> find_marks(std::string_view bytes, std::string_view mark) {
   std::vector<MarkedLine> found;
-  bool head = true;
+  bool head = true, embedded = false;
   for (int number = 1; !bytes.empty(); ++number) {
     const std::string_view line = bytes.substr(0, bytes.find('\n'));
     bytes.remove_prefix(std::min(line.size() + 1, bytes.size()));
     const std::string_view text = after_blanks(line);
     head = head && (text.empty() || text[0] == '#');
     MarkedLine marked{number, "", head, text.size() != line.size()};
+    marked.embedded = embedded =
+        embedded || (!head && (text.find("<<") != text.npos || text.find("#!") != text.npos));
     if (read_mark(text, mark, &marked)) found.push_back(marked);
   }
   return found;
@@ -154,8 +171,9 @@ void warn_of_lines(std::string_view name, const std::vector<int>& lines, std::st
                                    lines.size() == 1 ? "" : " (also on " + more + ")"));
 }
 
-absl::StatusOr<Directives> read_directives(std::string_view name, std::string_view bytes) {
-  Directives out;
+absl::StatusOr<std::vector<Directive>> read_directives(std::string_view name,
+                                                       std::string_view bytes) {
+  std::vector<Directive> out;
   for (const MarkedLine& marked : find_marks(bytes, "#XCE")) {
     const auto invalid = [&](const auto&... parts) {
       return absl::InvalidArgumentError(
@@ -164,19 +182,20 @@ absl::StatusOr<Directives> read_directives(std::string_view name, std::string_vi
     const std::string text = with_plain_blanks(marked.rest);
     const size_t first = text.find_first_not_of(' ');
     const bool run_together = first == 0 && !absl::StartsWith(text, "--");  // "#XCE-c2"
-    if (!marked.in_head || marked.misspelled || run_together) {
-      (marked.in_head ? out.misspelled : out.ignored).push_back(marked.line);
-      continue;
-    }
+    if (marked.embedded || (!marked.in_head && first == std::string::npos)) continue;
+    if (!marked.in_head)
+      return invalid("this #XCE line comes after the first command; move it up, or remove it");
+    if (marked.misspelled || run_together)
+      return invalid("this line looks like an option; begin it with '#XCE ', or remove it");
     if (marked.rest.find('\r') < marked.rest.find_last_not_of(" \t\r") &&
         first != std::string::npos)
       return invalid("stray carriage return; save the file with Unix or Windows line endings");
     absl::StatusOr<std::vector<std::string>> words = split_words(text);
     if (!words.ok()) return invalid(words.status().message(), "; close the quote");
     if (words->empty()) continue;
-    if (out.lines.size() == kMaxDirectives)
+    if (out.size() == kMaxDirectives)
       return invalid("too many #XCE lines: the limit is ", kMaxDirectives);
-    out.lines.push_back({marked.line, *std::move(words)});
+    out.push_back({marked.line, *std::move(words)});
   }
   return out;
 }

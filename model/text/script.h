@@ -19,7 +19,11 @@ namespace xce::cli {
 // byte or is over the limit.
 std::string convert_script(std::string_view name, std::string* bytes, size_t max_bytes);
 
-// OK when `bytes` can be run as a job script: not empty, no binary, with a #! line, at most
+// InvalidArgument unless the bytes are UTF-8. The message names the line, and continues a sentence
+// after the file's name.
+absl::Status check_utf8(std::string_view bytes);
+
+// OK when `bytes` can be run as a job script: not empty, in UTF-8, with a #! line, at most
 // max_bytes. InvalidArgument otherwise, saying what to do. `name` is how the message calls it.
 absl::Status check_script(std::string_view name, std::string_view bytes, size_t max_bytes);
 
@@ -37,6 +41,7 @@ struct MarkedLine {
   bool in_head = false;  // before the first line that is neither empty nor a comment
   bool indented = false;
   bool misspelled = false;  // such as "#xce --hold" or "#XCE: --hold"
+  bool embedded = false;    // after "<<" or another "#!", so probably for a script that this writes
 };
 std::vector<MarkedLine> find_marks(std::string_view bytes, std::string_view mark);
 // The numbers of those lines that are in the head and are spelled correctly.
@@ -49,15 +54,12 @@ struct Directive {
   int line = 0;                    // counted from 1
   std::vector<std::string> words;  // "--cpus", "2", ...
 };
-struct Directives {
-  std::vector<Directive> lines;
-  std::vector<int> ignored;  // those below the first command
-  std::vector<int> misspelled;
-};
 
 inline constexpr size_t kMaxDirectives = 1000;  // lines
-// The #XCE lines in the head of a script. InvalidArgument names a line that cannot be split.
-absl::StatusOr<Directives> read_directives(std::string_view name, std::string_view bytes);
+// The #XCE lines in the head of a script. InvalidArgument names a line that cannot be split, is
+// misspelled, or comes after the first command.
+absl::StatusOr<std::vector<Directive>> read_directives(std::string_view name,
+                                                       std::string_view bytes);
 
 }  // namespace xce::cli
 

@@ -32,6 +32,7 @@ TEST(CheckScript, RefusesWithAdvice) {
               "xce submit -- job.sh");
   expect_says(refusal(std::string_view("#!/bin/sh\n\0", 11)), "is a binary file, not a script");
   expect_says(refusal("#!/bin/sh\r\necho\r\n"), "Windows line endings");
+  expect_says(refusal("#!/bin/sh\n\n# Jos\xe9\n"), "job.sh is not valid UTF-8 on line 3");
   expect_says(refusal("#!\necho\n"), "has no interpreter");
   expect_says(refusal("#!/bin/sh\n" + std::string(100, '#'), 50),
               "too large: a script is limited to 50 bytes");
@@ -62,14 +63,15 @@ TEST(Directives, OnlyTheHeadCounts) {
                                     "#XCEL is another word\n"
                                     "#XCE\n"
                                     "#XCE --hold # not yet\n"
-                                    "echo start\n"
-                                    "#XCE --time 5\n");
+                                    "cat >other.sh <<END\n"
+                                    "#XCE --time 5m\n");
   ASSERT_TRUE(read.ok()) << read.status();
-  ASSERT_EQ(read->lines.size(), 2u);
-  EXPECT_EQ(read->lines[0].line, 3);
-  EXPECT_EQ(read->lines[0].words, (std::vector<std::string>{"--cpus", "2", "--name", "my job"}));
-  EXPECT_EQ(read->lines[1].words, (std::vector<std::string>{"--hold"}));
-  EXPECT_EQ(read->ignored, (std::vector<int>{9}));
+  ASSERT_EQ(read->size(), 2u);
+  EXPECT_EQ((*read)[0].line, 3);
+  EXPECT_EQ((*read)[0].words, (std::vector<std::string>{"--cpus", "2", "--name", "my job"}));
+  EXPECT_EQ((*read)[1].words, (std::vector<std::string>{"--hold"}));
+  expect_says(std::string(read_directives("job.sh", "#!/bin/sh\nset -e\n#XCE --hold\n").status().message()),
+              "job.sh:3: this #XCE line comes after the first command");
 }
 
 TEST(Directives, SurviveBeingCopiedFromAWebPage) {
@@ -79,13 +81,12 @@ TEST(Directives, SurviveBeingCopiedFromAWebPage) {
                                     "\u00a0\n"
                                     "\u200b#XCE\u00a0--name=a\u00a0--comment 'b\u00a0c'\n"
                                     "#XCE--exclusive\n"
-                                    "#xce --time 5\n"
-                                    "#XCE: --time 5\n"
                                     "#XCE's comment\n");
   ASSERT_TRUE(read.ok()) << read.status();
-  ASSERT_EQ(read->lines.size(), 3u);
-  EXPECT_EQ(read->lines[1].words, (std::vector<std::string>{"--name=a", "--comment", "b\u00a0c"}));
-  EXPECT_EQ(read->misspelled, (std::vector<int>{6, 7}));
+  ASSERT_EQ(read->size(), 3u);
+  EXPECT_EQ((*read)[1].words, (std::vector<std::string>{"--name=a", "--comment", "b\u00a0c"}));
+  for (const char* line : {"#xce --hold", "#XCE: --hold", "#XCE-c2"})
+    EXPECT_FALSE(read_directives("job.sh", std::string("#!/bin/sh\n") + line).ok()) << line;
   EXPECT_FALSE(read_directives("job.sh", "#!/bin/sh\n#XCE --hold\r#XCE --time 5\n").ok());
 }
 

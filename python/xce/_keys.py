@@ -40,6 +40,7 @@ _SESSION_VARIABLE = re.compile(
 _NAME = re.compile(r"(\w+)\.(\d+)")
 _PREFIX = "v2"  # the names of release 0.4 are a bare digest and a number
 _MAX_NAMED_VARIABLES = 10
+_NOT_SETTINGS = ("env", "umask", "resource_limits", *_inputs.DEPENDENCY_KINDS)
 
 # Where a call's batches may be: their digest, and the `variables` of their manifests.
 _Place = tuple[str, dict[str, str]]
@@ -84,7 +85,7 @@ class Keys:
         digest_0_7 = _digest(code, context, named)
         if variables := {k: _hash(v, 8) for k, v in significant.items() if k not in mentioned}:
             places += [(digest, variables), (digest_0_7, variables)]
-        settings = {k: v for k, v in request.items() if k not in ("env", *_inputs.DEPENDENCY_KINDS)}
+        settings = {k: v for k, v in request.items() if k not in _NOT_SETTINGS}
         notes: dict[str, Any] = {"settings": _hash(settings, 16), "env": _hashes(env)}
         old = _fingerprint.of_release_0_4(work) if self._has_old and not inputs.futures else None
         with self._lock:

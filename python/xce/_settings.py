@@ -51,7 +51,7 @@ def merge(base: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, Any
         elif name in DEPENDENCY_KINDS and value is not None:
             fields[name] = _jobs(name, value)
         elif name == "work_dir" and value is not None:
-            fields[name] = os.path.abspath(value)
+            fields[name] = os.path.abspath(os.path.expanduser(value))
         elif name == "gres" and not isinstance(value, (Mapping, type(None))):
             raise TypeError(f'gres takes a dictionary such as {{"gpu": 1}}, not {value!r}')
         elif name == "total_gpus" and isinstance(value, (int, str)):
@@ -74,6 +74,8 @@ def merge(base: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, Any
 
 def _parse(name: str, value: object) -> dict[str, Any]:
     text = str(value.total_seconds() if isinstance(value, datetime.timedelta) else value)
+    if name == "time" and not isinstance(value, str):
+        text += "s"
     try:
         return dict(_libxce.validate("parse_submission", options={name: text})["fields"])
     except Error as error:
@@ -102,7 +104,7 @@ def _is_gpu(resource: str) -> bool:
 
 
 def submission(fields: Mapping[str, Any]) -> dict[str, Any]:
-    """Adds the caller's directory and environment. Raises Error if a field is invalid."""
+    """Adds what a job inherits from the caller. Raises Error if a field is invalid."""
     plain = {name: value for name, value in fields.items() if name not in DEPENDENCY_KINDS}
     try:
         _libxce.validate("jobsub", **{"command": ["true"], **plain})
@@ -112,7 +114,7 @@ def submission(fields: Mapping[str, Any]) -> dict[str, Any]:
         for name in sorted(plain.keys() - known):
             raise Error(_unknown_setting(name, known)) from None
         raise
-    return {"work_dir": os.getcwd(), "env": environment(), **fields}
+    return {**_libxce.validate("inheritance"), "env": environment(), **fields}
 
 
 def command_words(command: Command) -> list[str]:

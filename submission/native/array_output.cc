@@ -9,6 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "model/text/words.h"
 #include "submission/sheet/output_names.h"
 #include "submission/sheet/sheet_rows.h"
@@ -66,16 +67,17 @@ std::string tasks_with_same_name(const JobSpec& spec, const std::string& pattern
   return "";
 }
 
-std::optional<std::string> output_warning(const JobSpec& spec, const std::string& pattern) {
+std::optional<std::string> output_fault(const JobSpec& spec, const std::string& pattern) {
   const std::string name = printable(pattern);
   const bool has_column = has_column_pattern(pattern);
   const std::vector<std::string>& columns = spec.options->sheet_columns;
   if (has_column && columns.empty()) {
-    return absl::StrCat("the job has no sample sheet, so %{...} in ", name, " is not replaced");
+    return absl::StrCat("%{...} in ", name,
+                        " needs a sample sheet; add one, or remove the pattern");
   }
   if (const std::optional<std::string> unknown = unknown_column(pattern, columns)) {
-    return absl::StrCat("the sample sheet has no column '", printable(*unknown), "', so it is not ",
-                        "replaced in ", name, ", and tasks may overwrite each other's output");
+    return absl::StrCat("the sample sheet has no column '", printable(*unknown), "' for ", name,
+                        "; it sets ", absl::StrJoin(columns, ", ").substr(0, 1000));
   }
   if (spec.array.size() < 2 || spec.options->append || pattern.empty() ||
       absl::StartsWith(pattern, "/dev/") || has_task_number(pattern)) {
@@ -87,7 +89,7 @@ std::optional<std::string> output_warning(const JobSpec& spec, const std::string
                                  ? ""
                                  : columns[0].substr(std::string_view(kRowVariablePrefix).size());
   return absl::StrCat(
-      tasks, " write to the same file, ", name, ", and overwrite each other; ",
+      tasks, " would write to the same file, ", name, ", and overwrite each other; ",
       absl::StrContains(pattern, '$') ? "variables are not expanded there, so " : "",
       "add %a for the index", column.empty() ? "" : " or %{" + column + "} for a cell",
       ", or use --append");
@@ -104,17 +106,17 @@ std::string output_of_row(const std::string& pattern, const std::vector<std::str
   });
 }
 
-void warn_of_shared_output(const JobSpec& spec, std::vector<std::string>* warnings) {
+absl::Status check_array_output(const JobSpec& spec) {
   for (const std::string& text :
        {std::string(spec.name), std::string(spec.work_dir), std::string(spec.stdin_path.get())}) {
     if (spec.options->sheet_columns.empty() || !has_column_pattern(text)) continue;
-    warnings->push_back(absl::StrCat("%{...} in ", printable(text),
-                                     " is not replaced; only the names of output files can use a "
-                                     "sheet's columns"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "%{...} in ", printable(text),
+        " cannot be replaced; only the names of output files can use a sheet's columns"));
   }
-  if (auto warning = output_warning(spec, spec.stdout_path)) warnings->push_back(*warning);
-  if (spec.stderr_path == spec.stdout_path) return;
-  if (auto warning = output_warning(spec, spec.stderr_path)) warnings->push_back(*warning);
+  for (const std::string* const pattern : {&spec.stdout_path.get(), &spec.stderr_path.get()})
+    if (const auto fault = output_fault(spec, *pattern)) return absl::InvalidArgumentError(*fault);
+  return absl::OkStatus();
 }
 
 }  // namespace xce::cli

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "model/types/job.h"
 
 namespace xce::cli {
@@ -13,8 +14,9 @@ namespace xce::cli {
 std::string output_of_row(const std::string& pattern, const std::vector<std::string>& columns,
                           const std::vector<std::string>& row);
 
-// Warns if tasks would overwrite each other's output, or if a name has a column but no sheet.
-void warn_of_shared_output(const JobSpec& spec, std::vector<std::string>* warnings);
+// InvalidArgument if tasks would overwrite each other's output, or if a %{COLUMN} would not be
+// replaced.
+absl::Status check_array_output(const JobSpec& spec);
 
 }  // namespace xce::cli
 

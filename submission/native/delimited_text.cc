@@ -2,11 +2,7 @@
 // an unquoted cell, such as 5" disk.
 #include "submission/native/delimited_text.h"
 
-#include <iconv.h>
-
 #include <algorithm>
-#include <cstdint>
-#include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -17,28 +13,6 @@
 
 namespace xce::cli {
 namespace {
-
-// Returns nothing if the bytes are invalid in that encoding. Uses the converters of glibc.
-std::optional<std::string> to_utf8(std::string bytes, const char* encoding) {
-  iconv_t converter = iconv_open("UTF-8", encoding);
-  if (reinterpret_cast<intptr_t>(converter) == -1) return std::nullopt;
-  std::string text(3 * bytes.size(), '\0');
-  char* from = bytes.data();
-  char* to = text.data();
-  size_t unread = bytes.size();
-  size_t room = text.size();
-  const bool converted = iconv(converter, &from, &unread, &to, &room) != static_cast<size_t>(-1);
-  iconv_close(converter);
-  text.resize(text.size() - room);
-  return converted ? std::optional(std::move(text)) : std::nullopt;
-}
-
-const char* unicode_encoding_of(std::string_view bytes) {
-  if (bytes.size() < 2) return "UTF-8";
-  if (bytes.substr(0, 2) == "\xff\xfe" || (bytes[0] != '\0' && bytes[1] == '\0')) return "UTF-16LE";
-  if (bytes.substr(0, 2) == "\xfe\xff" || (bytes[0] == '\0' && bytes[1] != '\0')) return "UTF-16BE";
-  return "UTF-8";
-}
 
 bool is_control_character(char c) {
   return static_cast<unsigned char>(c) < ' ' && c != '\t' && c != '\n' && c != '\v';
@@ -134,27 +108,24 @@ absl::Status check_not_compressed(std::string_view bytes) {
       absl::StrCat("is compressed; decompress it with ", program, " first"));
 }
 
-absl::StatusOr<DecodedText> decode_text(std::string_view bytes) {
+absl::StatusOr<std::string> decode_text(std::string_view bytes) {
   RETURN_IF_ERROR(check_not_compressed(bytes));
   const std::string_view magic = bytes.substr(0, 4);
   if (magic == "PK\x03\x04" || magic == "\xd0\xcf\x11\xe0") {
     return absl::InvalidArgumentError("is a workbook or an archive; save the sheet as CSV or TSV");
   }
-  const std::string encoding = unicode_encoding_of(bytes);
-  std::optional<std::string> text = to_utf8(std::string(bytes), encoding.c_str());
-  const bool guessed = !text && encoding == "UTF-8" && bytes.substr(0, 3) != "\xef\xbb\xbf";
-  if (guessed) text = to_utf8(std::string(bytes), "WINDOWS-1252");
-  if (!text) return absl::InvalidArgumentError("has an unknown encoding; save it as CSV in UTF-8");
+  RETURN_IF_ERROR(check_utf8(bytes));
+  std::string text(bytes);
   absl::StrReplaceAll({{"\r\r\n", "\n"}, {"\r\n", "\n"}, {"\r", "\n"}, {"\xef\xbb\xbf", ""}},
-                      &*text);
-  if (absl::EndsWith(*text, "\x1a")) text->pop_back();  // the end-of-file mark of DOS
-  const auto control = std::find_if(text->begin(), text->end(), is_control_character);
-  if (control != text->end()) {
+                      &text);
+  if (absl::EndsWith(text, "\x1a")) text.pop_back();  // the end-of-file mark of DOS
+  const auto control = std::find_if(text.begin(), text.end(), is_control_character);
+  if (control != text.end()) {
     return absl::InvalidArgumentError(absl::StrCat("has a control character on line ",
-                                                   std::count(text->begin(), control, '\n') + 1,
+                                                   std::count(text.begin(), control, '\n') + 1,
                                                    "; save it as CSV in UTF-8"));
   }
-  return DecodedText{*std::move(text), guessed};
+  return text;
 }
 
 absl::StatusOr<std::vector<TextRecord>> split_records(std::string_view text, char delimiter,

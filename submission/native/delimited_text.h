@@ -12,12 +12,9 @@
 
 namespace xce::cli {
 
-struct DecodedText {
-  std::string text;      // UTF-8 without a byte order mark, with \n as the only line end
-  bool guessed = false;  // the bytes were not Unicode, and were read as Windows-1252
-};
-// InvalidArgument if the bytes are not text. The message continues a sentence after the file name.
-absl::StatusOr<DecodedText> decode_text(std::string_view bytes);
+// The text without byte order marks, and with \n as the only line end. InvalidArgument if the bytes
+// are not text in UTF-8. The message continues a sentence after the file name.
+absl::StatusOr<std::string> decode_text(std::string_view bytes);
 
 // InvalidArgument if the bytes are compressed. The message continues a sentence in the same way.
 absl::Status check_not_compressed(std::string_view bytes);

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <optional>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -35,6 +37,7 @@ absl::StatusOr<std::string> flag_text(const std::optional<std::string>& value, b
 }
 
 absl::StatusOr<SubmitOptions> options_of_line(const std::vector<std::string>& words) {
+  RETURN_IF_ERROR(check_short_name(words));
   SubmitOptions options;
   for (auto word = words.begin(); word != words.end(); ++word) {
     auto [name, value] = name_and_value(*word);
@@ -61,69 +64,54 @@ absl::StatusOr<SubmitOptions> options_of_line(const std::vector<std::string>& wo
   return options;
 }
 
-// These options add up when they are repeated on one line, but a later line replaces earlier ones.
-void warn_of_replaced_lists(const std::string& name, int line, const SubmitOptions& later,
-                            const SubmitOptions& earlier, std::vector<std::string>* warnings) {
+// These options add up when they are repeated on one line, but a later line would replace them.
+absl::Status check_replaced_lists(const SubmitOptions& later, const SubmitOptions& earlier) {
   for (const char* const option : {"--gres", "--license"}) {
     if (!later.has(option) || !earlier.has(option)) continue;
     if (later.texts(option) == earlier.texts(option)) continue;
-    warn_of_lines(name, {line},
-                  absl::StrCat("this ", option, " replaces the one on an earlier line; to request ",
-                               "both, put them on one line"),
-                  warnings);
+    return absl::InvalidArgumentError(
+        absl::StrCat(option, " is also on an earlier line; put both on one line, or remove one"));
   }
+  return absl::OkStatus();
 }
 
-// For a script without #XCE lines. One that has both kinds is written for several schedulers.
-void warn_of_other_schedulers(const std::string& name, const std::string& bytes,
-                              std::vector<std::string>* warnings) {
-  constexpr char kUseSbatch[] = "submit the script with sbatch (package xce-slurm), or ";
-  const std::pair<const char*, const char*> marks[] = {
-      {"#PBS", kUseSbatch}, {"#BSUB", kUseSbatch}, {"#$", ""}};
-  for (const auto& [mark, advice] : marks) {
-    std::vector<int> lines;
+// A script with #XCE lines may also have lines for PBS, LSF or Grid Engine, to run on their clusters.
+absl::Status check_other_schedulers(const std::string& name, const std::string& bytes,
+                                    bool has_own_lines) {
+  for (const std::string_view mark : {"#SBATCH", "#PBS", "#BSUB", "#$"}) {
+    if (has_own_lines && mark != "#SBATCH") break;
     for (const MarkedLine& marked : find_marks(bytes, mark)) {
-      if (marked.in_head && after_blanks(marked.rest).substr(0, 1) == "-")
-        lines.push_back(marked.line);
+      if (!marked.in_head || after_blanks(marked.rest).substr(0, 1) != "-") continue;
+      return absl::InvalidArgumentError(absl::StrCat(
+          name, ":", marked.line, ": XCE's own commands do not read ", std::string(mark),
+          " lines; ", mark == "#$" ? "" : "submit the script with sbatch (package xce-slurm), or ",
+          "replace them with #XCE lines"));
     }
-    warn_of_lines(name, lines, absl::StrCat(mark, " lines are ignored; ", advice, "use #XCE lines"),
-                  warnings);
   }
+  return absl::OkStatus();
 }
 
 }  // namespace
 
-absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const std::string& bytes,
-                                                std::vector<std::string>* warnings) {
-  ASSIGN_OR_RETURN(const Directives directives, read_directives(name, bytes));
+absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const std::string& bytes) {
+  ASSIGN_OR_RETURN(const std::vector<Directive> lines, read_directives(name, bytes));
+  RETURN_IF_ERROR(check_other_schedulers(name, bytes, !lines.empty()));
   SubmitOptions all;
   std::vector<std::string> parts;  // of all lines; for other options, the last line counts
-  for (const Directive& line : directives.lines) {
+  for (const Directive& line : lines) {
     const auto given = options_of_line(line.words);
-    if (given.ok())
+    absl::Status status = given.ok() ? check_replaced_lists(*given, all) : given.status();
+    if (status.ok()) {
       for (std::string& part : given->texts("--part")) parts.push_back(std::move(part));
-    if (given.ok() && warnings != nullptr)
-      warn_of_replaced_lists(name, line.line, *given, all, warnings);
-    if (given.ok()) all = merge(*given, std::move(all));
-    const absl::Status status = given.ok() ? all.check_named_jobs() : given.status();
+      all = merge(*given, std::move(all));
+      status = all.check_named_jobs();
+    }
     if (!status.ok()) {
       return absl::InvalidArgumentError(
           absl::StrCat(name, ":", line.line, ": ", status.message(), " (see 'xce submit --help')"));
     }
   }
   if (!parts.empty()) all.given["--part"] = std::move(parts);
-  if (warnings == nullptr) return all;
-  warn_of_lines(name, directives.ignored,
-                "ignoring an #XCE line after the first command; move the line to the top of the "
-                "script",
-                warnings);
-  warn_of_lines(name, directives.misspelled,
-                "ignoring a line that looks like an option; begin it with '#XCE '", warnings);
-  warn_of_lines(name, head_lines(bytes, "#SBATCH"),
-                "#SBATCH lines are ignored; submit the script with sbatch (package xce-slurm), or "
-                "use #XCE lines",
-                warnings);
-  if (directives.lines.empty()) warn_of_other_schedulers(name, bytes, warnings);
   return all;
 }
 

@@ -3,7 +3,6 @@
 #define XCE_SUBMISSION_NATIVE_DIRECTIVES_H_
 
 #include <string>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "model/text/script.h"
@@ -11,10 +10,9 @@
 
 namespace xce::cli {
 
-// InvalidArgument names the file and the line. Lines that look like options but have no effect are
-// reported in `warnings`, unless that is null.
-absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const std::string& bytes,
-                                                std::vector<std::string>* warnings = nullptr);
+// InvalidArgument names the file and the line. That includes any line that looks like an option
+// but would have no effect, such as one for another scheduler.
+absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const std::string& bytes);
 
 }  // namespace xce::cli
 

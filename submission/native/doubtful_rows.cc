@@ -12,7 +12,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "model/text/script.h"
 
 namespace xce::cli {
 namespace {
@@ -139,11 +138,6 @@ std::optional<size_t> label_above(const SheetRows& rows, size_t column,
   return std::nullopt;
 }
 
-bool is_usual_heading(const std::string& cell) {
-  return is_one_of(cell, {"id", "name", "sample", "sample id", "sampleid", "sample name", "file",
-                          "filename", "file name", "path", "unit", "units"});
-}
-
 // Such a row often comes first, with words where the other rows have numbers or paths.
 bool is_usual_control(const std::string& cell) {
   return is_one_of(cell, {"control", "ctrl", "baseline", "default", "auto", "wt", "wild type",
@@ -203,33 +197,29 @@ bool is_of_same_series(const std::string& cell, const std::string& other) {
          (extension(cell).size() > 1 && extension(cell) == extension(other));
 }
 
-void warn_of_doubtful_rows(const std::string& name, const SheetRows& rows,
-                           const std::vector<int>& lines, std::vector<std::string>* warnings) {
-  const bool has_units = begins_with_units(rows);
+bool is_usual_heading(const std::string& cell) {
+  return is_one_of(cell, {"id", "name", "sample", "sample id", "sampleid", "sample name", "file",
+                          "filename", "file name", "path", "unit", "units"});
+}
+
+bool resembles_next_row(const SheetRows& rows, size_t row) { return !differs_from_next(rows, row); }
+
+std::optional<DoubtfulRow> first_doubtful_row(const SheetRows& rows) {
+  if (begins_with_units(rows)) return DoubtfulRow{0, "looks like units; remove it"};
   const std::optional<size_t> labels = row_of_labels(rows);
-  std::vector<int> units;
-  std::vector<int> headers;
-  std::vector<int> totals;
-  std::vector<int> notes;
   for (size_t row = 0; row < rows.size(); ++row) {
-    if (row == 0 && has_units) {
-      units.push_back(lines[row]);
-    } else if (has_total_label(rows[row]) || (row + 1 == rows.size() && ends_with_sums(rows))) {
-      totals.push_back(lines[row]);
-    } else if (row == labels) {
-      headers.push_back(lines[row]);
-    } else if (absl::c_all_of(rows[row], is_filler) ||
-               is_footnote(rows[row], rows[(rows.size() - 1) / 2])) {
-      notes.push_back(lines[row]);
-    }
+    if (has_total_label(rows[row]) || (row + 1 == rows.size() && ends_with_sums(rows)))
+      return DoubtfulRow{row, "looks like a total; remove it"};
+    if (row == labels)
+      return DoubtfulRow{row,
+                         "looks like a header or units; remove the lines above a header, or a row "
+                         "of units"};
+    if (absl::StartsWith(rows[row][0], "#"))
+      return DoubtfulRow{row, "looks like a comment; remove it"};
+    if (absl::c_all_of(rows[row], is_filler) || is_footnote(rows[row], rows[(rows.size() - 1) / 2]))
+      return DoubtfulRow{row, "looks like a note or a rule; remove it"};
   }
-  const auto warn = [&](const std::vector<int>& doubtful, const std::string& what) {
-    warn_of_lines(name, doubtful, "this row becomes a task, but looks like " + what, warnings);
-  };
-  warn(units, "units; if so, remove it");
-  warn(headers, "a header or units; remove the lines above a header, or a row of units");
-  warn(totals, "a total; if so, remove it");
-  warn(notes, "a note or a rule; if so, remove it");
+  return std::nullopt;
 }
 
 }  // namespace xce::cli

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <cstring>
 #include <functional>
 #include <limits>
 #include <set>
@@ -10,9 +9,12 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "common/base/status_macros.h"
@@ -29,6 +31,7 @@
 #include "model/types/host_choice.h"
 #include "model/types/host_names.h"
 #include "model/types/job_queues.h"
+#include "submission/native/array_output.h"
 #include "submission/native/other_words.h"
 #include "submission/native/sample_sheet.h"
 
@@ -241,7 +244,22 @@ absl::StatusOr<std::string> check_hosts(const std::string& text) {
   return text;
 }
 
+// An empty value, as from an unset variable, would allow any host.
+absl::StatusOr<std::string> check_wanted_hosts(const std::string& text) {
+  if (text.empty()) return absl::InvalidArgumentError("must not be empty");
+  return check_hosts(text);
+}
+
+// Slurm reads a plain number as minutes, and XCE's other options read it as seconds.
+absl::StatusOr<uint32_t> parse_time_limit(const std::string& text) {
+  ASSIGN_OR_RETURN(const uint32_t seconds, parse_duration_s(text));
+  if (text.find_first_not_of(".0123456789") != text.npos) return seconds;
+  return absl::InvalidArgumentError(absl::StrCat("'", text, "' has no unit; write ", text,
+                                                 "s for seconds, or ", text, "m for minutes"));
+}
+
 absl::StatusOr<std::string> check_features(const std::string& text) {
+  if (text.empty()) return absl::InvalidArgumentError("must not be empty");
   RETURN_IF_ERROR(FeatureRule::parse(text).status());
   return text;
 }
@@ -294,6 +312,11 @@ absl::Status read_comment(const std::string& text, const Draft& job) {
 Read after(DependencyKind kind) {
   return [kind](const std::string& text, const Draft& job) {
     if (text == "none") return absl::OkStatus();
+    for (const absl::string_view item : absl::StrSplit(text, ',')) {
+      if (!absl::StripAsciiWhitespace(item).empty()) continue;
+      return absl::InvalidArgumentError(
+          "a job ID is empty, as from an unset variable; to wait for no job, write none");
+    }
     for (const std::string& part : split_commas(text)) {
       ASSIGN_OR_RETURN(JobRef ref, parse_job_ref(part));
       RETURN_IF_ERROR(count_dependencies(ref, job.awaited_jobs));
@@ -383,7 +406,7 @@ const std::vector<SubmitOption>& option_table() {
        "required host features, such as intel&(ib|opa); with [rack1|rack2], the job's hosts must "
        "all have rack1 or all have rack2",
        bit_of(JobChange::features)},
-      {"--hosts", "LIST", kTasks, value(&JobOptions::wanted_hosts, check_hosts),
+      {"--hosts", "LIST", kTasks, value(&JobOptions::wanted_hosts, check_wanted_hosts),
        "hosts that the job must use, such as n[1-3,7]", bit_of(JobChange::wanted_hosts)},
       {"--not-hosts", "LIST", kTasks, value(&JobOptions::refused_hosts, check_hosts),
        "hosts to exclude", bit_of(JobChange::refused_hosts)},
@@ -405,8 +428,8 @@ const std::vector<SubmitOption>& option_table() {
        flag(&JobOptions::consolidate_segments), "keep all segments within one group of racks"},
       {"--exclusive-racks,--no-exclusive-racks", "", kFlag | kOwn,
        flag(&JobOptions::exclusive_racks), "do not share racks with other jobs"},
-      {"-t,--time", "TIME", 0, value(&JobSpec::time_limit_s, parse_duration_s),
-       "time limit, such as 90 (seconds), 10m, 2h, 10:00 (MM:SS), 1:00:00 or 1-00:00:00",
+      {"-t,--time", "TIME", 0, value(&JobSpec::time_limit_s, parse_time_limit),
+       "time limit, such as 90s, 10m, 2h, 10:00 (MM:SS), 1:00:00 or 1-00:00:00",
        bit_of(JobChange::time_limit_s)},
       {"--warn", "SIG@TIME", 0, read_warning,
        "signal the job before its time limit: USR1@30 sends SIGUSR1 30 seconds before the limit. "
@@ -495,7 +518,7 @@ const std::vector<SubmitOption>& option_table() {
       {"--afterany", "ID,...", kMany | kSum | kOwn, after(DependencyKind::kAfterAny),
        "start after these jobs have ended", bit_of(JobChange::dependencies)},
       {"--aftercorr", "ID,...", kMany | kSum | kOwn, after(DependencyKind::kAfterCorr),
-       "start each array task once the matching task of these arrays has succeeded",
+       "start each array task once the task with the same index in these arrays has succeeded",
        bit_of(JobChange::dependencies)},
       {"--singleton,--no-singleton", "", kFlag | kOwn, read_singleton,
        "run only one of your jobs with this name at a time", bit_of(JobChange::dependencies)},
@@ -589,6 +612,18 @@ std::string nearest_submit_option(const std::string& name) {
   return hint.substr(0, hint.find(' '));
 }
 
+absl::Status check_short_name(const std::vector<std::string>& words) {
+  for (size_t i = 0; i < words.size(); ++i) {
+    absl::string_view name = words[i];
+    if (!absl::ConsumePrefix(&name, "-n")) continue;
+    if (name.empty() && i + 1 < words.size()) name = words[i + 1];
+    if (name.empty() || !absl::c_all_of(name, absl::ascii_isdigit)) continue;
+    return absl::InvalidArgumentError(absl::StrCat("-n sets the job's name; write --tasks ", name,
+                                                   " for tasks, or --name ", name));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status SubmitOptions::add(const SubmitOption& option, const std::string& text) {
   ASSIGN_OR_RETURN(const size_t jobs, option.check(text));
   named_jobs_ += jobs;
@@ -665,6 +700,10 @@ absl::Status Submission::set_options(const SubmitOptions& given) {
     return absl::InvalidArgumentError("request GPUs with either --gpus or --gres, not both");
   if (given.has("--array-limit") && !given.has("--array") && !given.has("--sheet"))
     return absl::InvalidArgumentError("--array-limit requires --array or --sheet");
+  if (given.has("--max-racks-wait") && !given.has("--within") && !given.has("--max-racks"))
+    return absl::InvalidArgumentError("--max-racks-wait requires --within or --max-racks");
+  if (given.is_on("--notify-failure-only") && !given.has("--mail") && !given.has("--webhook"))
+    return absl::InvalidArgumentError("--notify-failure-only requires --mail or --webhook");
   for (const char* const option : {"--nodes", "--cpus"})
     if (given.has("--part") && given.has(option))
       return absl::InvalidArgumentError(
@@ -686,13 +725,9 @@ void Submission::set_default_name(const std::string& name) {
   if (spec_.name.empty()) spec_.name = name.substr(name.rfind('/') + 1);
 }
 
-absl::Status Submission::set_environment(const SubmitOptions& options, const char* const* environ) {
-  std::vector<std::string> inherited;
-  if (!options.is_on("--export-none")) {
-    for (; environ != nullptr && *environ != nullptr; ++environ) {
-      if (std::strchr(*environ, '=') != nullptr) inherited.push_back(*environ);
-    }
-  }
+absl::Status Submission::set_environment(const SubmitOptions& options,
+                                         std::vector<std::string> inherited) {
+  if (options.is_on("--export-none")) inherited.clear();
   VariableList env(std::move(inherited));
   for (const std::string& text : options.texts("--env")) {
     if (text.find('=') != std::string::npos) {
@@ -725,17 +760,14 @@ void Submission::set_current_dir(const std::string& dir) {
   JobOptions options = spec_.options;
   copy_container(spec_.options, dir, &options);
   spec_.options = std::move(options);
-  if (spec_.work_dir.empty()) {
-    spec_.work_dir = dir;
-  } else if (spec_.work_dir[0] != '/') {
-    spec_.work_dir = dir + "/" + spec_.work_dir;
-  }
+  inherit_directory(dir, &spec_);
 }
 
 absl::StatusOr<JobSpec> Submission::spec() const {
   JobSpec spec = spec_;
   spec.body = std::make_shared<const JobBody>(body_);
   if (sheet_) RETURN_IF_ERROR(attach_sheet(*sheet_, &spec));
+  RETURN_IF_ERROR(check_array_output(spec));
   size_t bytes = body_.script.size() + spec.array.size() * sizeof(uint32_t);
   for (const std::vector<std::string>* texts : {&body_.args, &spec.body->env.list()})
     for (const std::string& text : *texts) bytes += text.size() + 16;

@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "model/text/parse.h"
 #include "model/types/job.h"
+#include "submission/inheritance/inheritance.h"
 #include "submission/sheet/sheet_rows.h"
 
 namespace xce::cli {
@@ -57,6 +58,9 @@ const std::vector<SubmitOption>& submit_options();
 const SubmitOption* find_submit_option(const std::string& name);
 // The long option that a misspelled one most likely means, or "".
 std::string nearest_submit_option(const std::string& name);
+
+// Refuses "-n 4" among the words of options, which in Slurm is a number of tasks.
+absl::Status check_short_name(const std::vector<std::string>& words);
 
 // What was given, checked but not yet understood: the texts of each option, by its long name.
 class SubmitOptions {
@@ -115,8 +119,8 @@ class Submission {
   // The absolute path of the script's file, so that later changes to that file can be noticed.
   void set_script_path(const std::string& path);
   void set_default_name(const std::string& name);
-  // The caller's environment, then what --env gives. environ: NULL-terminated KEY=VALUE.
-  absl::Status set_environment(const SubmitOptions& options, const char* const* environ);
+  // The caller's environment, then what --env gives.
+  absl::Status set_environment(const SubmitOptions& options, std::vector<std::string> inherited);
   // A command inside that running job, on these hosts of it (client.capnp's Step): the job's own
   // environment and directory, but for what --env and --workdir say. tasks: it starts some.
   // InvalidArgument: an option that only a job of its own can have was given.
@@ -124,15 +128,15 @@ class Submission {
                         bool tasks = false);
   // Where relative paths begin; the job's working directory unless --workdir says otherwise.
   void set_current_dir(const std::string& dir);
-  // Of the files that the job makes, as umask(2) takes it.
-  void set_umask(uint32_t mask) { spec_.umask = static_cast<uint16_t>(kUmaskGiven | mask); }
+  void set_umask_and_limits(const Inheritance& from) { inherit_umask_and_limits(from, &spec_); }
 
   const std::vector<DependencyRef>& dependency_refs() const { return dependency_refs_; }
   void add_dependency(DependencyKind kind, JobId job, bool one_task = false) {
     spec_.dependencies.push_back({kind, job, 0, one_task});
   }
 
-  // InvalidArgument: the whole is too large for one request, or --array names a missing row.
+  // InvalidArgument: the whole is too large for one request, --array names a missing row, or
+  // check_array_output() fails.
   absl::StatusOr<JobSpec> spec() const;
 
  private:

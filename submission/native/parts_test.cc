@@ -47,8 +47,7 @@ TEST(PartOption, APartCanHaveTasksAndAQueue) {
 
 TEST(PartOption, TheLinesOfAScriptAddUpAndTheCommandLineReplacesThem) {
   const SubmitOptions script =
-      options_of_script("job.sh", "#!/bin/sh\n#XCE --part cpus=1\n#XCE --part cpus=2\n", nullptr)
-          .value();
+      options_of_script("job.sh", "#!/bin/sh\n#XCE --part cpus=1\n#XCE --part cpus=2\n").value();
   EXPECT_EQ(script.texts("--part"), (std::vector<std::string>{"cpus=1", "cpus=2"}));
   SubmitOptions typed;
   ASSERT_TRUE(typed.add(*find_submit_option("--part"), "cpus=3").ok());

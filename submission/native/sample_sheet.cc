@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -15,7 +16,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "common/base/status_macros.h"
-#include "model/text/script.h"
 #include "model/text/words.h"
 #include "model/types/array_spec.h"
 #include "submission/native/delimited_text.h"
@@ -196,6 +196,11 @@ absl::Status check_row(const TextRecord& row, const TextRecord& header) {
                        "; quote cells that contain the delimiter, and remove any title above the "
                        "header");
   }
+  if (row.written < header.cells.size()) {
+    return sheet_error(row.line, "this row has ", count_words(row.written, "cell", "cells"),
+                       ", but the header on line ", header.line, " has ", header.cells.size(),
+                       "; add the missing cells, even if they are empty, or remove the row");
+  }
   if (row.cells == header.cells) {
     return sheet_error(row.line, "this row repeats the header; remove it");
   }
@@ -209,63 +214,49 @@ absl::Status check_row(const TextRecord& row, const TextRecord& header) {
   return absl::OkStatus();
 }
 
-// Warns if the header may be a row or a title.
-void warn_of_doubtful_header(const std::string& name, RecordIterator header, RecordIterator end,
-                             const std::vector<std::string>& first_row,
-                             std::vector<std::string>* warnings) {
-  for (size_t column = 0; column < header->cells.size(); ++column) {
-    if (!is_of_same_series(header->cells[column], first_row[column])) continue;
-    return warn_of_lines(name, {header->line},
-                         "this line is read as the header, but looks like a row; if so, add a line "
-                         "of column names above it",
-                         warnings);
-  }
-  if (is_comment(*header) && header->written < header[1].written) {
-    return warn_of_lines(name, {header->line},
-                         "this line is read as the header; if it is a comment, remove it",
-                         warnings);
+// Refuses a header that may be a row or a title. `rows` have one width.
+absl::Status check_header(RecordIterator header, RecordIterator end,
+                          const std::vector<std::vector<std::string>>& rows) {
+  const std::vector<std::string>& headings = header->cells;
+  const size_t width = rows[0].size();
+  for (size_t column = 0; column < headings.size(); ++column) {
+    if (!is_of_same_series(headings[column], rows[0][column])) continue;
+    return sheet_error(header->line, "the header looks like a row, because of ",
+                       cell_text(headings[column]),
+                       "; add a line of column names above it, or rename that column");
   }
   // The first of several columns often has no name, because it numbers the rows.
-  const auto is_nameless = [](const std::string& cell) {
-    return std::all_of(cell.begin(), cell.end(), absl::ascii_ispunct);
-  };
-  if (std::any_of(header->cells.begin() + (first_row.size() > 1 ? 1 : 0), header->cells.end(),
-                  is_nameless)) {
-    return warn_of_lines(name, {header->line},
-                         "this header has a column without a name; if the real header is the next "
-                         "line, remove this one",
-                         warnings);
+  for (size_t column = width > 1 ? 1 : 0; column < width; ++column) {
+    const bool has_name =
+        column < headings.size() && !absl::c_all_of(headings[column], absl::ascii_ispunct);
+    if (has_name || absl::c_all_of(rows, [column](const auto& row) { return row[column].empty(); }))
+      continue;
+    return sheet_error(header->line, "the header has no name for column ", column + 1,
+                       "; name it, or remove the lines above the real header");
   }
-  const std::string& first = header->cells[0];
-  if (absl::StrContains(first + " ", ": ") || is_set_apart(header, end) ||
-      (first_row.size() == 1 && absl::StartsWith(first, "# "))) {
-    warn_of_lines(name, {header->line},
-                  "this line is read as the header; if it is a title, remove it", warnings);
+  const std::string& first = headings[0];
+  const bool may_precede_header = is_set_apart(header, end) && rows.size() > 1 &&
+                                  !is_usual_heading(first) && !resembles_next_row(rows, 0);
+  if (absl::StrContains(first + " ", ": ") || may_precede_header ||
+      (width == 1 && absl::StartsWith(first, "# "))) {
+    return sheet_error(header->line, "this line could be a title or the header; remove it, or ",
+                       may_precede_header ? "the empty line below it" : "rename its first column");
   }
+  return absl::OkStatus();
 }
 
 // Errors begin with a line number.
-absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const TextRecords& records,
-                                             std::vector<std::string>* warnings) {
+absl::StatusOr<SampleSheet> sheet_of_records(const TextRecords& records, bool rows_are_chosen) {
   if (records.empty()) return sheet_error(1, "the sheet is empty");
   const auto header = find_header(records);
-  std::vector<int> skipped;
-  std::vector<int> short_rows;
-  std::vector<int> marked;  // with #
-  std::vector<int> lines;   // of the rows
-  for (auto title = records.begin(); title != header; ++title) skipped.push_back(title->line);
+  std::vector<int> lines;  // of the rows
   SampleSheet sheet;
   size_t width = header->cells.size();
   const size_t unpadded = std::min(header->written, std::max<size_t>(width, 2));
   for (auto row = std::next(header); row != records.end(); ++row) {
-    if (is_comment_among(*row, unpadded)) {
-      skipped.push_back(row->line);
-      continue;
-    }
+    if (is_comment_among(*row, unpadded)) continue;
     RETURN_IF_ERROR(check_row(*row, *header));
-    if (row->written < header->cells.size()) short_rows.push_back(row->line);
     width = std::max(width, row->cells.size());
-    if (is_comment(*row)) marked.push_back(row->line);
     lines.push_back(row->line);
     sheet.rows.push_back(row->cells);
   }
@@ -276,19 +267,12 @@ absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const Text
   }
   ASSIGN_OR_RETURN(sheet.columns, column_names(*header, width));
   for (std::vector<std::string>& row : sheet.rows) row.resize(width);
-  warn_of_doubtful_header(name, header, records.end(), sheet.rows[0], warnings);
-  warn_of_doubtful_rows(name, sheet.rows, lines, warnings);
-  warn_of_lines(name, skipped, "skipping a title or comment", warnings);
-  warn_of_lines(name, marked,
-                "this row becomes a task, but begins with #; if it is a comment, remove it",
-                warnings);
-  if (width > header->cells.size())
-    warn_of_lines(name, {header->line},
-                  "this header has no name for its last column; if it is a title, remove it",
-                  warnings);
-  warn_of_lines(name, short_rows, "this row has fewer cells than the header; the others are empty",
-                warnings);
-  return sheet;
+  RETURN_IF_ERROR(check_header(header, records.end(), sheet.rows));
+  const std::optional<DoubtfulRow> odd =
+      rows_are_chosen ? std::nullopt : first_doubtful_row(sheet.rows);
+  if (!odd) return sheet;
+  return sheet_error(lines[odd->row], "this row ", odd->doubt,
+                     ". If every row is a task, say so with --array 1-", sheet.rows.size());
 }
 
 // Rewrites %{Sample ID} as %{SAMPLE_ID}, which is what workers look up. Sets *found if there is any.
@@ -309,8 +293,7 @@ std::string with_exact_columns(const std::string& pattern, const std::vector<std
 }  // namespace
 
 absl::StatusOr<SampleSheet> read_sample_sheet(const std::string& name, std::string_view bytes,
-                                              std::vector<std::string>* warnings,
-                                              int* header_line) {
+                                              bool rows_are_chosen, int* header_line) {
   if (bytes.size() > kMaxSheetBytes) {
     return absl::InvalidArgumentError(
         absl::StrCat(name, " is too large: a sample sheet is limited to ", kMaxSheetBytes >> 20,
@@ -320,13 +303,9 @@ absl::StatusOr<SampleSheet> read_sample_sheet(const std::string& name, std::stri
   if (!decoded.ok()) {
     return absl::InvalidArgumentError(absl::StrCat(name, " ", decoded.status().message()));
   }
-  if (decoded->guessed) warnings->push_back(name + " is not in UTF-8; reading it as Windows-1252");
-  const absl::StatusOr<SheetSection> section = keep_sample_section(&decoded->text);
-  if (section.ok() && section->line != 0) {
-    warn_of_lines(name, {section->line}, "reading only the section " + section->name, warnings);
-  }
-  const auto records = section.ok() ? split_sheet(std::move(decoded->text)) : section.status();
-  auto sheet = records.ok() ? sheet_of_records(name, *records, warnings) : records.status();
+  const absl::Status section = keep_sample_section(&*decoded);
+  const auto records = section.ok() ? split_sheet(*std::move(decoded)) : section;
+  auto sheet = records.ok() ? sheet_of_records(*records, rows_are_chosen) : records.status();
   if (!sheet.ok()) {
     return absl::InvalidArgumentError(absl::StrCat(name, ":", sheet.status().message()));
   }

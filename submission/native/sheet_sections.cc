@@ -16,7 +16,8 @@ namespace {
 constexpr size_t kMaxSectionNameBytes = 64;
 
 struct Heading {
-  SheetSection section;
+  int line = 0;
+  std::string name;
   size_t begin = 0;  // of its line in the text
   size_t end = 0;
 };
@@ -37,14 +38,14 @@ bool is_heading(absl::string_view bare) {
 
 // 2 for the samples of Illumina's formats 1 and 2, and 1 for those of another application.
 int rank_of(const Heading& heading) {
-  const std::string name = absl::AsciiStrToLower(heading.section.name);
+  const std::string name = absl::AsciiStrToLower(heading.name);
   if (name == "[data]" || name == "[bclconvert_data]") return 2;
   return absl::EndsWith(name, "_data]") ? 1 : 0;
 }
 
 }  // namespace
 
-absl::StatusOr<SheetSection> keep_sample_section(std::string* text) {
+absl::Status keep_sample_section(std::string* text) {
   std::vector<Heading> headings;
   int number = 0;
   int first_line = 0;  // that is not blank
@@ -56,26 +57,26 @@ absl::StatusOr<SheetSection> keep_sample_section(std::string* text) {
     has_columns = has_columns || bare.find_first_of(",;\t") != absl::string_view::npos;
     const auto begin = static_cast<size_t>(line.data() - text->data());
     if (is_heading(bare)) {
-      headings.push_back({{number, std::string(bare)}, begin, begin + line.size()});
+      headings.push_back({number, std::string(bare), begin, begin + line.size()});
     }
   }
-  if (headings.empty()) return SheetSection();
+  if (headings.empty()) return absl::OkStatus();
   const auto best =
       std::max_element(headings.begin(), headings.end(),
                        [](const Heading& a, const Heading& b) { return rank_of(a) < rank_of(b); });
   // One of these signs alone may be a column name or a value in brackets.
-  const int signs = static_cast<int>(headings[0].section.line == first_line) +
+  const int signs = static_cast<int>(headings[0].line == first_line) +
                     static_cast<int>(headings.size() > 1) + static_cast<int>(rank_of(*best) != 0);
-  if (signs < 2 || (rank_of(*best) == 0 && !has_columns)) return SheetSection();
+  if (signs < 2 || (rank_of(*best) == 0 && !has_columns)) return absl::OkStatus();
   const auto is_rival = [&best](const Heading& other) { return rank_of(other) == rank_of(*best); };
   if (std::any_of(best + 1, headings.end(), is_rival)) {
     return absl::InvalidArgumentError(
-        absl::StrCat(best->section.line, ": the sheet has sections such as ", best->section.name,
+        absl::StrCat(best->line, ": the sheet has sections such as ", best->name,
                      ", and it is not clear which one lists the samples; keep only that table"));
   }
   const size_t end = best + 1 == headings.end() ? text->size() : best[1].begin;
-  *text = std::string(best->section.line - 1, '\n') + text->substr(best->end, end - best->end);
-  return best->section;
+  *text = std::string(best->line - 1, '\n') + text->substr(best->end, end - best->end);
+  return absl::OkStatus();
 }
 
 }  // namespace xce::cli

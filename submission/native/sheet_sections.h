@@ -4,18 +4,13 @@
 
 #include <string>
 
-#include "absl/status/statusor.h"
+#include "absl/status/status.h"
 
 namespace xce::cli {
 
-struct SheetSection {
-  int line = 0;  // of its heading; 0: the sheet has no sections
-  std::string name;
-};
-
 // If the text has sections, empties all lines outside the one that lists the samples, so that line
 // numbers stay the same. InvalidArgument begins with a line number.
-absl::StatusOr<SheetSection> keep_sample_section(std::string* text);
+absl::Status keep_sample_section(std::string* text);
 
 }  // namespace xce::cli
 

@@ -19,17 +19,6 @@ bool has_shell_variable(const std::string& path) {
   return false;
 }
 
-void warn_of_empty_dependency(const std::string& option, const std::string& list,
-                              std::vector<std::string>* warnings) {
-  const std::vector<std::string> items = absl::StrSplit(list, ',');
-  if (!absl::c_linear_search(items, "")) return;
-  warnings->push_back(
-      split_commas(list).empty()
-          ? absl::StrCat(option, " is empty, so it waits for no job; if that is intended, write ",
-                         option, " none")
-          : absl::StrCat(option, " has an empty item, so it may wait for too few jobs"));
-}
-
 }  // namespace
 
 void warn_of_unexpanded_path(const std::string& option, const std::string& path,
@@ -50,24 +39,6 @@ void warn_of_past_begin(int64_t begin_ms, int64_t now_ms, std::vector<std::strin
   if (begin_ms == 0 || now_ms - begin_ms < kMinuteMs) return;
   warnings->push_back(absl::StrCat("the time in ", option, " was ", relative_time(now_ms, begin_ms),
                                    ", so it does not delay the job"));
-}
-
-void warn_of_submit_mistakes(const SubmitOptions& options, int64_t now_ms,
-                             std::vector<std::string>* warnings) {
-  for (const char* option : {"--after", "--afterok", "--afternotok", "--afterany", "--aftercorr"}) {
-    for (const std::string& list : options.texts(option))
-      warn_of_empty_dependency(option, list, warnings);
-  }
-  for (const char* option : {"--hosts", "--features"}) {
-    if (absl::c_linear_search(options.texts(option), ""))
-      warnings->push_back(absl::StrCat(option, " is empty, so it allows any host"));
-  }
-  for (const char* option : {"--input", "--output", "--error", "--workdir"}) {
-    for (const std::string& path : options.texts(option))
-      warn_of_unexpanded_path(option, path, warnings);
-  }
-  for (const std::string& text : options.texts("--begin"))
-    warn_of_past_begin(parse_ahead(text, now_ms).value_or(0), now_ms, warnings);
 }
 
 void warn_of_field_mistakes(const JobSpec& spec, int64_t now_ms, std::vector<std::string>* warnings,

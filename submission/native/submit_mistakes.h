@@ -19,10 +19,6 @@ void warn_of_unexpanded_path(const std::string& option, const std::string& path,
 void warn_of_past_begin(int64_t begin_ms, int64_t now_ms, std::vector<std::string>* warnings,
                         const char* option = "--begin");
 
-// Applies both, and warns of the empty values that an unset variable leaves behind.
-void warn_of_submit_mistakes(const SubmitOptions& options, int64_t now_ms,
-                             std::vector<std::string>* warnings);
-
 // What a front end calls the fields that are checked. The defaults are XCE's keys in JSON.
 struct CheckedFieldNames {
   const char* input = "stdin_path";

@@ -105,7 +105,6 @@ absl::Status read_changes(Session& session, const SubmitOptions& options, JobCon
   control->modify_mask = changes_of(options);
   Submission changed;
   RETURN_IF_ERROR(changed.set_options(options));
-  warn_of_doubtful_values(options);
   RETURN_IF_ERROR(find_awaited(session, &changed));
   ASSIGN_OR_RETURN(control->modify, changed.spec());
   control->modify.body = nullptr;
@@ -409,7 +408,6 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
       rerun_archived(*session, options, control, selection.archived, &copies);
   report_changes(context, verb, options, selection, outcome, ended, copies);
   if (outcome.changed != 0) review.report();
-  if (outcome.changed != 0 && !options.quiet) suggest_resources(*session, control.modify);
   if (verb.action == JobAction::kKill && !options.quiet)
     report_ended_series(*session, outcome.accepted);
   if (verb.action == JobAction::kRequeue && !options.quiet) {

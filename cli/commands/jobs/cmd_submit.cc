@@ -19,11 +19,9 @@
 #include "cli/commands/jobs/waiting.h"
 #include "cli/commands/jobs/why_text.h"
 #include "cli/help.h"
-#include "cli/suggestions.h"
 #include "frontend/session/follower.h"
 #include "frontend/session/waiter.h"
 #include "common/base/status_macros.h"
-#include "libxce/client/change_checks.h"
 #include "libxce/client/why_json.h"
 #include "model/codes/access.h"
 #include "model/codes/coded_status.h"
@@ -31,7 +29,6 @@
 #include "model/codes/scheduler.h"
 #include "model/codes/service.h"
 #include "model/types/packed_step.h"
-#include "submission/native/array_output.h"
 #include "submission/slurm/limit_words.h"
 
 namespace xce::cli {
@@ -108,7 +105,6 @@ absl::StatusOr<Submitted> submit(Session& session, Submission* job) {
   Result result;
   const auto rc = session.write("cannot submit", spec, &result);
   set_interrupt_note("");
-  if (rc.ok() && client::may_lack_resources(result.message)) suggest_resources(session, spec);
   // Whether libxce's own resending found it there is no business of a person's.
   if (rc.ok()) return Submitted{result.job, result.count, false};
   xce_error_t last{};
@@ -183,7 +179,6 @@ absl::StatusOr<int> run_dry(const Context& context, const SubmitCommand& command
     print(dry_run_text(spec));
     if (outlook.ok()) print(why_text(*outlook, "", absl::ToUnixMillis(absl::Now())));
   }
-  if (outlook.ok()) suggest_resources(**session, spec);
   if (!outlook.ok()) complain("cannot tell when it would start: " + why);
   return kOk;
 }
@@ -192,9 +187,6 @@ absl::StatusOr<int> run_submit(const Context& context, const SubmitCommand& comm
   Submission job;
   RETURN_IF_ERROR(prepare(context, command.options, &job));
   ASSIGN_OR_RETURN(const auto checked, job.spec());
-  std::vector<std::string> warnings;
-  warn_of_shared_output(checked, &warnings);
-  for (const std::string& warning : warnings) complain(warning);
   if (command.dry_run) return run_dry(context, command, checked, &job);
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   ASSIGN_OR_RETURN(const auto submitted, submit(*session, &job));

@@ -43,7 +43,7 @@ TEST(SubmitOptions, EveryOptionReachesTheSpec) {
                   .ok());
   holder.set_what("#!/bin/sh\n", {"x"});
   holder.set_current_dir("/here");
-  holder.set_umask(0027);
+  holder.set_umask_and_limits({"", {}, 0027, ""});
   const auto made = holder.spec();
   ASSERT_TRUE(made.ok());
   const JobSpec& spec = *made;
@@ -169,13 +169,13 @@ TEST(SubmitOptions, DefaultsAreNotGiven) {
 
 TEST(SubmitOptions, TheCommandLineWins) {
   const auto directives = options_of_script(
-      "job.sh", "#!/bin/sh\n#XCE --cpus 2 --name a --hold --env A=1\n#XCE -t 10 --gres gpu:1\n");
+      "job.sh", "#!/bin/sh\n#XCE --cpus 2 --name a --hold --env A=1\n#XCE -t 10s --gres gpu:1\n");
   ASSERT_TRUE(directives.ok()) << directives.status();
   const SubmitOptions merged =
       merge(parse({"--cpus", "3", "--no-hold", "--env", "A=2"}), *directives);
   EXPECT_EQ(merged.texts("--cpus"), Texts{"3"});
   EXPECT_EQ(merged.texts("--name"), Texts{"a"});
-  EXPECT_EQ(merged.texts("--time"), Texts{"10"});
+  EXPECT_EQ(merged.texts("--time"), Texts{"10s"});
   EXPECT_FALSE(merged.is_on("--hold"));
   EXPECT_TRUE(merged.has("--hold"));
   EXPECT_EQ(merged.texts("--env"), (Texts{"A=1", "A=2"}));
@@ -196,7 +196,7 @@ TEST(SubmitOptions, ABadDirectiveNamesItsLine) {
 }
 
 TEST(SubmitOptions, Environment) {
-  const char* here[] = {"A=1", "B=2", "broken", nullptr};
+  const Texts here = {"A=1", "B=2"};
   Submission holder;
   ASSERT_TRUE(holder.set_environment(parse({"--env", "B=3", "--env", "C=a b,c"}), here).ok());
   const JobSpec spec = *holder.spec();
@@ -220,7 +220,7 @@ TEST(SubmitOptions, TooLargeARequestSaysWhatToDo) {
 
 TEST(SubmitOptions, AWarningMustComeWithinTheTimeLimit) {
   Submission holder;
-  EXPECT_FALSE(holder.set_options(parse({"--time", "10", "--warn", "USR1@30"})).ok());
+  EXPECT_FALSE(holder.set_options(parse({"--time", "10s", "--warn", "USR1@30"})).ok());
 }
 
 }  // namespace

@@ -5,7 +5,6 @@
 #include <xce/config.h>
 
 #include <cerrno>
-#include <climits>
 #include <cstring>
 #include <fstream>
 #include <iostream>
@@ -16,15 +15,12 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
-#include "absl/time/clock.h"
 #include "common/base/status_macros.h"
+#include "submission/inheritance/inheritance.h"
 #include "submission/native/pasted_dashes.h"
 #include "submission/native/sample_sheet.h"
-#include "submission/native/submit_mistakes.h"
 #include "model/text/script.h"
 #include "model/text/words.h"
-
-extern char** environ;  // POSIX
 
 namespace xce::cli {
 namespace {
@@ -83,7 +79,8 @@ absl::StatusOr<std::string> read_script(const std::vector<std::string>& words) {
   return read_beyond(in, XCE_MAX_SCRIPT_BYTES);
 }
 
-absl::Status read_sheet(const std::string& path, Submission* job) {
+absl::Status read_sheet(const SubmitOptions& options, Submission* job) {
+  const std::string path = options.texts("--sheet").back();
   std::ifstream file;
   if (path != "-") file.open(path, std::ios::binary);
   std::istream& in = path == "-" ? std::cin : file;
@@ -92,41 +89,14 @@ absl::Status read_sheet(const std::string& path, Submission* job) {
     return absl::InvalidArgumentError(
         absl::StrCat("cannot read the sample sheet ", path, ": ", std::strerror(errno)));
   }
-  std::vector<std::string> warnings;
   int header_line = 0;
   const std::string name = path == "-" ? "standard input" : path;
-  ASSIGN_OR_RETURN(SampleSheet sheet, read_sample_sheet(name, bytes, &warnings, &header_line));
-  for (const std::string& warning : warnings) complain(warning);
+  ASSIGN_OR_RETURN(SampleSheet sheet, read_sample_sheet(name, bytes, options.has("--array"), &header_line));
   job->set_sheet(std::move(sheet), header_line);
   return absl::OkStatus();
 }
 
-// Warns of options that have an effect only together with another one.
-void warn_of_idle_options(const SubmitOptions& options) {
-  const auto check = [](bool is_given, bool has_effect, const char* option, const char* other) {
-    if (is_given && !has_effect) complain(absl::StrCat(option, " has no effect without ", other));
-  };
-  check(options.has("--max-racks-wait"), options.has("--within") || options.has("--max-racks"),
-        "--max-racks-wait", "--within or --max-racks");
-  check(options.is_on("--notify-failure-only"), options.has("--mail") || options.has("--webhook"),
-        "--notify-failure-only", "--mail or --webhook");
-}
-
 }  // namespace
-
-void warn_of_doubtful_values(const SubmitOptions& options) {
-  std::vector<std::string> warnings;
-  warn_of_submit_mistakes(options, absl::ToUnixMillis(absl::Now()), &warnings);
-  for (const std::string& warning : warnings) complain(warning);
-  for (const std::string& time : options.texts("--time"))
-    if (isatty(2) == 1 && time.find_first_not_of("0123456789") == time.npos)
-      complain(absl::StrCat("--time ", time, " means seconds; write ", time, "m for minutes, or ",
-                            time, "s to silence this warning"));
-  for (const std::string& name : options.texts("--name"))
-    if (isatty(2) == 1 && !name.empty() && name.find_first_not_of("0123456789") == name.npos)
-      complain(absl::StrCat("the job's name will be '", name, "'; if you meant ", name,
-                            " tasks, use --tasks ", name));
-}
 
 absl::Status prepare(const Context& context, SubmitOptions options, Submission* job,
                      bool inside_a_job) {
@@ -136,8 +106,10 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
         "nothing to run; specify a script, or a command after --, as in 'xce submit -- hostname'");
   }
   if (tail.after_dashes) {
-    if (is_shell_line(tail.words[0]))
-      complain("the quoted command is taken as one program's name; " + shell_advice(tail.words[0]));
+    if (is_shell_line(tail.words[0])) {
+      return absl::InvalidArgumentError("the quoted command would be one program's name; " +
+                                        shell_advice(tail.words[0]));
+    }
     job->set_what("", tail.words);
   } else {
     const std::string& path = tail.words[0];
@@ -146,29 +118,21 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
     const std::string notice = convert_script(name, &script, XCE_MAX_SCRIPT_BYTES);
     if (!notice.empty()) complain(notice);
     RETURN_IF_ERROR(check_script(name, script, XCE_MAX_SCRIPT_BYTES));
-    std::vector<std::string> warnings;
-    ASSIGN_OR_RETURN(const auto directives, options_of_script(path, script, &warnings));
-    for (const std::string& warning : warnings) complain(warning);
+    ASSIGN_OR_RETURN(const auto directives, options_of_script(path, script));
     options = merge(options, directives);
     job->set_what(std::move(script), {tail.words.begin() + 1, tail.words.end()});
   }
   RETURN_IF_ERROR(job->set_options(options));
-  warn_of_doubtful_values(options);
-  warn_of_idle_options(options);
-  if (options.has("--sheet")) RETURN_IF_ERROR(read_sheet(options.texts("--sheet").back(), job));
+  if (options.has("--sheet")) RETURN_IF_ERROR(read_sheet(options, job));
   job->set_default_name(tail.words[0] == "-" ? "stdin" : tail.words[0]);
-  RETURN_IF_ERROR(job->set_environment(options, inside_a_job ? nullptr : environ));
-  const mode_t mask = umask(022);  // there is no other way to ask
-  umask(mask);
-  job->set_umask(mask);
+  ASSIGN_OR_RETURN(Inheritance own, own_inheritance());
+  if (inside_a_job) own = {own.directory, {}, own.umask, ""};  // the others are the job's
+  RETURN_IF_ERROR(job->set_environment(options, own.environment));
+  job->set_umask_and_limits(own);
   if (inside_a_job &&
       (options.has("--workdir") ? options.texts("--workdir")[0] : "/").front() == '/')
     return absl::OkStatus();
-  char dir[PATH_MAX];
-  if (::getcwd(dir, sizeof(dir)) == nullptr) {
-    return absl::InvalidArgumentError(
-        "the current directory no longer exists; change directory, or use --workdir");
-  }
+  const std::string& dir = own.directory;
   job->set_current_dir(dir);
   if (const std::string& script = tail.words[0]; !tail.after_dashes && script != "-" && !inside_a_job)
     job->set_script_path(script[0] == '/' ? script : absl::StrCat(dir, "/", absl::StripPrefix(script, "./")));

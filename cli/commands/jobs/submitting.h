@@ -31,10 +31,6 @@ struct SubmitCommand {
   }
 };
 
-// Prints the warnings of submit_mistakes.h. On a terminal, also warns of `--time 10` and `-n 4`,
-// which mean something else in Slurm, but which scripts use on purpose.
-void warn_of_doubtful_values(const SubmitOptions& options);
-
 // Fills in the job from the command line, the script and this process's surroundings; these are
 // left out of what runs inside a job.
 absl::Status prepare(const Context& context, SubmitOptions options, Submission* job,

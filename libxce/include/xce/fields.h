@@ -68,6 +68,11 @@ XCE_API int xce_event_fields(const xce_event_t* event, xce_fields_t** out);
  * name or an invalid value. */
 XCE_API int xcecli_jobsub_with(xcecli_ctx_t ctx, const xce_job_spec_t* spec,
                                const xce_fields_t* more, xce_submitted_t* out);
+/* Like xcecli_jobsub_with, but as with `xce submit`, the job inherits the directory, environment,
+ * umask and resource limits of this process, where it has none of its own. `more` may be NULL.
+ * Returns -EINVAL if the current directory has been deleted. */
+XCE_API int xcecli_jobsub_here(xcecli_ctx_t ctx, const xce_job_spec_t* spec,
+                               const xce_fields_t* more, xce_submitted_t* out);
 
 /* Like xcecli_json, with sets instead of JSON text. `request` may be NULL if it is empty, and
  * `answer` if it is not needed. */
