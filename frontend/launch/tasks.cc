@@ -30,7 +30,9 @@
 #include "frontend/session/settings.h"
 #include "frontend/session/terminal.h"
 #include "common/base/status_macros.h"
+#include "model/codes/client.h"
 #include "model/codes/coded_status.h"
+#include "model/codes/service.h"
 #include "model/codes/steps.h"
 #include "model/stream/groups.h"
 #include "model/stream/layout.h"
@@ -130,7 +132,7 @@ class TaskRunner {
 
   absl::StatusOr<Job> find_job();
   absl::Status submit(const Job& job);
-  absl::StatusOr<JobId> request_step(const JobSpec& spec);
+  absl::StatusOr<JobId> request_step(JobSpec spec);
   absl::StatusOr<JobSpec> spec_of(const TaskPlaces& places) const;
   absl::Status open_files(const Job& job);
   absl::Status open_input(const NameParts& parts);
@@ -227,7 +229,7 @@ absl::StatusOr<JobSpec> TaskRunner::spec_of(const TaskPlaces& places) const {
   // Not an option, which an older xce_step would refuse.
   if (run_.mpi == "pmi") env.emplace_back("XCE_PMI_REQUESTED=1");
   if (mpi == "pmix") env.push_back(StrCat(stream::kServesGroups, "=1"));
-  if (run_.job && run_.job->spec.options->slurm) add_launch_variables(hub_->meeting(), &env);
+  if (spec.options->slurm) add_launch_variables(hub_->meeting(), &env);
   if (const char* term = std::getenv("TERM"); run_.pty && term != nullptr)
     env.push_back(StrCat("TERM=", term));  // which colours and keys it has
   body.env = std::move(env);
@@ -245,7 +247,7 @@ absl::StatusOr<JobSpec> TaskRunner::spec_of(const TaskPlaces& places) const {
 // Waits while a host of the step is unreachable. If the host returns, the outage must not have
 // failed the script. If it does not, the controllers end the attempt as lost. Also waits while the
 // job is STARTING, because its script runs before the controllers have the report of its start.
-absl::StatusOr<JobId> TaskRunner::request_step(const JobSpec& spec) {
+absl::StatusOr<JobId> TaskRunner::request_step(JobSpec spec) {
   constexpr int kFirstRetryMs = 10, kLastRetryMs = 500;
   const int64_t until_ms = run_.start_within_s != 0
                                ? stream::steady_ms() + int64_t{run_.start_within_s} * 1000
@@ -256,6 +258,12 @@ absl::StatusOr<JobId> TaskRunner::request_step(const JobSpec& spec) {
     const absl::Status status = session_.write("cannot start the tasks", spec, &result).status();
     if (status.ok()) return result.job;
     const CodedText refusal = coded_text_of(status);
+    if (spec.step->never_waits && refusal.is(code::kPrimaryTooOld, code::kFeatureNeedsRelease)) {
+      Step waiting = *spec.step;  // during an upgrade
+      waiting.never_waits = false;
+      spec.step = std::make_shared<const Step>(std::move(waiting));
+      continue;
+    }
     const bool unreachable = refusal.is(code::kStepHostUnreachable);
     const bool temporary = unreachable || refusal.is(code::kStepJobStarting);
     if (!temporary || stream::steady_ms() >= until_ms) return status;

@@ -35,7 +35,8 @@ absl::StatusOr<std::vector<std::string>> hosts_of_step(cli::Session& session, Jo
 absl::Status copy_file(const Given& given) {
   if (given.words.size() != 2)
     return absl::InvalidArgumentError("specify a source file and a destination");
-  const char* const own = std::getenv("SLURM_JOB_ID");
+  const char* own = std::getenv("SLURM_JOB_ID");
+  if (own == nullptr) own = std::getenv("XCE_JOB_ID");
   if (!given.has("jobid") && own == nullptr)
     return absl::InvalidArgumentError("Need a job id to run this command; use --jobid");
   const std::string id = given.has("jobid") ? given.text("jobid") : own;

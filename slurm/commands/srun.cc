@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
 #include "common/base/argv.h"
@@ -24,6 +25,7 @@
 #include "slurm/step_context.h"
 #include "slurm/submit/broadcast.h"
 #include "slurm/submit/heterogeneous_steps.h"
+#include "slurm/submit/host_range.h"
 #include "slurm/submit/steps.h"
 #include "slurm/submit/submitting.h"
 
@@ -118,12 +120,16 @@ int run_in(cli::Session& session, const Job& job, std::vector<SrunPart> parts) {
   if (given.has("bcast"))
     if (const absl::Status sent = send_program(session, given, &tasks); !sent.ok())
       return refuse(sent);
+  parts.front().tasks.step.body = tasks.step.body;  // for another layout; --bcast has changed it
   run_here(given.text("prolog"), tasks);
   bool killed = false;
-  const auto code = cli::run_tasks(session, tasks, [&killed](const cli::TaskEnd& end) {
+  const auto each = [&killed](const cli::TaskEnd& end) {
     killed = killed || end.signal == SIGTERM || end.signal == SIGKILL || !end.words.empty();
     tell_end(end);
-  });
+  };
+  const auto code = tasks.step.step->never_waits
+                        ? run_on_free_cpus(session, parts.front(), tasks, each)
+                        : cli::run_tasks(session, tasks, each);
   if (killed) report_stopped_job(job.id);
   run_here(given.text("epilog"), tasks);
   if (given.has("immediate") && absl::IsUnavailable(code.status())) use_immediate_exit_code();
@@ -167,9 +173,20 @@ int run_inside(std::vector<SrunPart> parts) {
   return run_in(**session, *found, parts);
 }
 
+// Adds the options of `typed` to inherited ones, and keeps which of them were really typed.
+Given after_inherited(Given given, const Given& typed) {
+  Given rest;
+  for (const auto& [option, text] : typed.options())
+    (typed.typed(option) ? rest : given).add(option, text);
+  given.mark_inherited();
+  rest.words = typed.words;
+  given.add(rest);
+  return given;
+}
+
 // Variables that set an option besides those in the table. The options of `typed` override them.
 Given with_older_variables(const Given& typed) {
-  Given given, rest;
+  Given given;
   for (const auto& [variable, option] :
        {std::pair("SLURM_NPROCS", "ntasks"), {"SLURM_NNODES", "nodes"}})
     if (const char* const text = std::getenv(variable); text != nullptr && !typed.has(option))
@@ -177,12 +194,7 @@ Given with_older_variables(const Given& typed) {
   const char* const listed = std::getenv("SLURM_ARBITRARY_NODELIST");
   if (listed != nullptr && !typed.has("nodelist") && typed.text("distribution") == "arbitrary")
     given.add("nodelist", listed);
-  for (const auto& [option, text] : typed.options())
-    (typed.typed(option) ? rest : given).add(option, text);
-  given.mark_inherited();
-  rest.words = typed.words;
-  given.add(rest);
-  return given;
+  return after_inherited(std::move(given), typed);
 }
 
 // Fills in all but the group. Returns 0, or the exit code after an error.
@@ -265,6 +277,23 @@ int read_srun_parts(const Given& typed, std::vector<SrunPart>* parts) {
   return 0;
 }
 
+// Adds what the variables of a Slurm job would say, inside a job that has none. A script of sbatch
+// unsets SLURM_JOB_ID so that srun makes a new job.
+absl::StatusOr<Given> with_native_job(const Given& typed) {
+  const char* const variable = std::getenv("XCE_JOB_ID");
+  JobId id = 0;
+  if (typed.has("jobid") || variable == nullptr || !absl::SimpleAtoi(variable, &id)) return typed;
+  ASSIGN_OR_RETURN(const auto session, connect(kPatientMs));
+  ASSIGN_OR_RETURN(const Job job, cli::read_job(*session, id));
+  if (job.spec.options->slurm) return typed;
+  Given given;
+  if (const uint32_t tasks = job.spec.options->tasks; tasks != 0 && !typed.has("ntasks"))
+    given.add("ntasks", absl::StrCat(tasks));
+  given = after_inherited(std::move(given), typed);
+  given.add("jobid", variable);
+  return given;
+}
+
 // The options of the job that srun makes for its parts, which are named after their programs.
 Given options_of_own_job(const std::vector<SrunPart>& parts) {
   if (parts.size() == 1) return parts.front().given;
@@ -274,9 +303,12 @@ Given options_of_own_job(const std::vector<SrunPart>& parts) {
   return Given::of_parts(all);
 }
 
-int run(const Given& typed) {
-  if (typed.text("mpi") == "list")
+int run(const Given& options) {
+  if (options.text("mpi") == "list")
     return cli::print("MPI plugin types are...\n\tnone\n\tpmi2\n\tpmix\n"), 0;
+  const absl::StatusOr<Given> in_job = with_native_job(options);
+  if (!in_job.ok()) return complain(std::string(in_job.status().message()));
+  const Given& typed = *in_job;
   std::vector<SrunPart> parts;
   if (const int code = read_srun_parts(typed, &parts); code != 0) return code;
   const Given given = options_of_own_job(parts);

@@ -422,6 +422,7 @@ absl::StatusOr<std::vector<std::string>> place_parts(const Job& job, std::vector
   Step step = *run->step.step;
   if (parts.size() > 1) RETURN_IF_ERROR(merge_parts(job, parts, run, &step));
   step.job = job.id;
+  step.never_waits = false;  // each part has its own hosts
   run->step.step = std::make_shared<const Step>(std::move(step));
   run->job = job;
   run->part_files = files_of_parts(parts, job.id, !views.empty());

@@ -192,9 +192,10 @@ absl::StatusOr<cli::TaskRun> tasks_of(const Given& given, const Surroundings& ar
   if (run.step.name.empty() && !given.words.empty())
     run.step.name = given.words[0].substr(given.words[0].rfind('/') + 1);
   run.step.body = std::make_shared<const JobBody>(JobBody{"", given.words, {}});
-  JobOptions container = run.step.options;
-  RETURN_IF_ERROR(read_container(given, around.environment, around.dir, &container));
-  run.step.options = std::move(container);
+  JobOptions options = run.step.options;
+  options.slurm = true;  // also in a job of xce submit
+  RETURN_IF_ERROR(read_container(given, around.environment, around.dir, &options));
+  run.step.options = std::move(options);
   return run;
 }
 
@@ -204,6 +205,7 @@ absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& g
   ASSIGN_OR_RETURN(layout::Request all, request_of(given, around.hosts));
   ASSIGN_OR_RETURN(const layout::Request typed, request_of(given, around.hosts, !own_job));
   all.last_step_host = around.last_step_host;
+  all.free_cpus = around.free_cpus;
   if (!own_job) inherit_cpus_per_task(around.environment, typed, &all);
   if (own_job) take_added_cpus(job.spec, &all);
   ASSIGN_OR_RETURN(layout::StepLayout placed, own_job ? layout::lay_out_only_step(all, job)

@@ -50,6 +50,9 @@ struct Request {
   bool is_part = false;
 
   std::string last_step_host;  // the last host of the job's previous step; may be empty
+  // For a step with a range of hosts: the CPUs that other steps leave on each of the job's hosts.
+  // Empty: all.
+  std::vector<uint32_t> free_cpus;
 
   bool asks_for_gpus() const { return gpus || gpus_per_node || gpus_per_task; }
 };

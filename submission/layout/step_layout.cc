@@ -57,9 +57,20 @@ class StepSettler {
     return count;
   }
 
+  bool is_exact() const {
+    const bool exclusive = r_.exclusive != Request::kShared && !r_.step_gets_allocation;
+    return !r_.whole && (r_.exact || exclusive || r_.cpus_per_task != 0 || r_.cpus_per_gpu != 0);
+  }
+
+  uint32_t usable_cpus(const Alloc& host) const {
+    const auto place = static_cast<size_t>(&host - &job_.allocs.front());
+    if (place >= r_.free_cpus.size()) return host.cpus;
+    return is_exact() || r_.free_cpus[place] == host.cpus ? r_.free_cpus[place] : 0;
+  }
+
   // How many tasks fit on a host.
   uint32_t room_on(const Alloc& host) const {
-    uint32_t room = host.cpus / cpus_per_task();
+    uint32_t room = usable_cpus(host) / cpus_per_task();
     if (r_.overcommit && (room != 0 || !tasks_by_cpus_)) room = kMaxTasks;
     if (r_.tasks_per_node != 0) room = std::min(room, r_.tasks_per_node);
     const uint32_t per_task = count_of(r_.gpus_per_task);
@@ -155,10 +166,13 @@ class StepSettler {
     size_t found = 0;
     for (size_t i = r_.relative.value_or(0); i < job_.allocs.size(); ++i) {
       if (excluded.contains(job_.allocs[i].host) || is_left_out(job_.allocs[i])) continue;
+      if (!r_.free_cpus.empty() && room_on(job_.allocs[i]) == 0) continue;
       hosts_.push_back(&job_.allocs[i]);
       found += named_.count(job_.allocs[i].host);
     }
     const uint32_t least = std::clamp(typed_.min_nodes, 1U, r_.tasks != 0 ? r_.tasks : UINT32_MAX);
+    if (!r_.free_cpus.empty() && hosts_.size() < std::min(r_.min_nodes, r_.tasks))
+      return absl::InvalidArgumentError("too few hosts have free CPUs");
     if (r_.relative && hosts_.size() < least) {
       return absl::InvalidArgumentError(
           absl::StrCat("--relative and --nodes option incompatible with count of allocated nodes (",
@@ -369,11 +383,8 @@ class StepSettler {
   }
 
   absl::Status give_cpus() {
-    const bool exclusive = r_.exclusive != Request::kShared && !r_.step_gets_allocation;
-    const bool exact =
-        !r_.whole && (r_.exact || exclusive || r_.cpus_per_task != 0 || r_.cpus_per_gpu != 0);
     out_.step.share = r_.overlap || r_.overcommit ? StepShare::kNone
-                      : exact                     ? StepShare::kExact
+                      : is_exact()                ? StepShare::kExact
                                                   : StepShare::kWhole;
     uint32_t wanted = cpus_per_task(), fits = kMaxTasks;
     for (size_t i = 0; i < hosts_.size(); ++i) {
@@ -419,11 +430,16 @@ class StepSettler {
                                                    : "cyclic";
     out_.step.movable = nodes_ < job_.allocs.size() && named_.empty() && r_.exclude.empty() &&
                         !r_.relative && out_.step.share != StepShare::kNone;
+    out_.step.never_waits =
+        has_range_ && job_.allocs.size() > 1 && !r_.relative && out_.step.share != StepShare::kNone;
   }
 
   Request r_;
   const Request& typed_;
   const Job& job_;
+  // The layout then depends on what is free when the step starts.
+  const bool has_range_ =
+      r_.min_nodes < r_.max_nodes && r_.distribution.hosts != Distribution::kArbitrary;
   std::string gpu_kind_ = "gpu";
   std::set<std::string> named_;
   std::vector<const Alloc*> hosts_;  // the candidates, and after placement the step's

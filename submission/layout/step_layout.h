@@ -13,11 +13,11 @@
 namespace xce::layout {
 
 struct StepLayout {
-  Step step;                 // hosts, tasks, share, cyclic, gpus, gpu_type, memory_mb and movable
-  uint32_t cpus = 1;         // per task
-  std::string order;         // of the ranks, for stream::Layout::ordered
-  std::string gpu_binding;   // that the GPU options imply, for Binding::parse; "": none
-  std::string distribution;  // for SLURM_DISTRIBUTION
+  Step step;                          // the lists, share, cyclic, gpu_type, movable and never_waits
+  uint32_t cpus = 1;                  // per task
+  std::string order;                  // of the ranks, for stream::Layout::ordered
+  std::string gpu_binding;            // that the GPU options imply, for Binding::parse; "": none
+  std::string distribution;           // for SLURM_DISTRIBUTION
   bool keeps_tasks_per_node = false;  // --ntasks-per-node was given and holds
   std::vector<std::string> warnings;
 };

@@ -89,6 +89,27 @@ TEST(Sizes, StepsTakeTurnsAndInheritCpus) {
   EXPECT_EQ(placed.cpus, 4U);
 }
 
+TEST(Sizes, AStepWithARangeOfHostsTakesTheFreeCpus) {
+  layout::Request typed;
+  typed.tasks = 4;
+  typed.exact = true;
+  layout::Request all = typed;
+  all.min_nodes = 2;
+  all.max_nodes = 3;
+  const auto step_beside = [&](std::vector<uint32_t> free_cpus) {
+    all.free_cpus = std::move(free_cpus);
+    return layout::lay_out_step(all, typed, job_on_three_hosts());
+  };
+  EXPECT_TRUE(step_beside({})->step.never_waits);
+  EXPECT_THAT(step_beside({})->step.tasks, ElementsAre(2, 1, 1));
+  EXPECT_THAT(step_beside({1, 0, 8})->step.hosts, ElementsAre("n1", "n3"));
+  EXPECT_THAT(step_beside({1, 0, 8})->step.tasks, ElementsAre(1, 3));
+  EXPECT_FALSE(step_beside({0, 0, 8}).ok());
+  EXPECT_FALSE(step_beside({1, 1, 1}).ok());
+  all.max_nodes = 2;
+  EXPECT_FALSE(step_beside({})->step.never_waits);
+}
+
 TEST(Sizes, EachOfTheTotalGpusGetsTheSameNumberOfTasks) {
   const auto fills = [](const char* tasks) {
     const auto asked = submitted({{"nodes", "2"}, {"ntasks", tasks}, {"gpus", "2"}});

@@ -30,6 +30,7 @@ struct Surroundings {
   std::vector<Queue> queues = {};
   std::string last_step_host = {};  // see layout::Request
   bool is_part = false;             // likewise
+  std::vector<uint32_t> free_cpus = {};  // likewise
 };
 
 // What is to run, and what it is called unless --job-name says otherwise.

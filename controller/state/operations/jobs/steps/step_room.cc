@@ -85,6 +85,13 @@ std::optional<Alloc> StepRoom::offer(const JobSpec& spec, size_t from, size_t to
   return alloc;
 }
 
+std::vector<uint32_t> StepRoom::free_cpus() const {
+  std::vector<uint32_t> cpus;
+  cpus.reserve(free_.size());
+  for (const Alloc& free : free_) cpus.push_back(free.cpus);
+  return cpus;
+}
+
 Step moved_step(const Step& step, const std::vector<size_t>& from, const std::vector<size_t>& to) {
   Step moved = step;
   for (const auto list : {&Step::tasks, &Step::gpus, &Step::memory_mb}) {

@@ -3,6 +3,7 @@
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_STEPS_STEP_ROOM_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string_view>
@@ -25,6 +26,9 @@ class StepRoom {
   // What the step would get at the place `to` for the tasks that it has listed at the place `from`,
   // or nothing if that is not free.
   std::optional<Alloc> offer(const JobSpec& step, size_t from, size_t to) const;
+
+  // By place.
+  std::vector<uint32_t> free_cpus() const;
 
  private:
   const Job& job_;

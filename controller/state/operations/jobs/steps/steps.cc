@@ -22,6 +22,7 @@
 #include "model/codes/steps.h"
 #include "model/container/container_options.h"
 #include "model/fit/parts.h"
+#include "model/types/host_names.h"
 #include "model/types/packed_step.h"
 #include "model/types/pauses.h"
 #include "model/types/verdicts.h"
@@ -75,6 +76,7 @@ std::vector<uint32_t> by_place(const std::vector<uint32_t>& list, uint32_t missi
 // The request with its lists by place. Step::tasks stays empty if it names no tasks.
 Step placed_step(const Step& asked, const Job& job, const std::vector<size_t>& places) {
   Step step = asked;
+  step.never_waits = false;
   step.packed_hosts.clear();
   step.packed_counts.clear();
   if (!asked.tasks.empty() || asked.share != StepShare::kNone)
@@ -235,6 +237,27 @@ Result check_tasks(const Tables& tables, const JobSpec& spec, const Job& job,
   return {};
 }
 
+StepRoom room_beside_steps(const Tables& tables, const Job& job) {
+  StepRoom room(job);
+  for (const JobId id : tables.jobs.sharing_steps_of(job.id)) {
+    tables.count_progress();
+    const JobTable::StepPlace row = tables.jobs.place_of_row(id);
+    room.take(*row.step, row.held);
+  }
+  return room;
+}
+
+// Whether what a step asks for is free now.
+Result check_free_room(const Tables& tables, JobSpec spec, const Job& job,
+                       const std::vector<size_t>& places) {
+  spec.step = std::make_shared<const Step>(placed_step(*spec.step, job, places));
+  const StepRoom room = room_beside_steps(tables, job);
+  for (const size_t place : places)
+    if (!room.offer(spec, place, place))
+      return refuse(code::kStepCannotStartNow(job.id, fold(room.free_cpus())));
+  return {};
+}
+
 // A step of a heterogeneous job cannot move out of its part.
 bool may_move_step(const Job& job, size_t from, size_t to) {
   const std::vector<JobPart>& parts = job.spec.options->parts;
@@ -339,6 +362,7 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
   const size_t more =
       tables.follows(rule::kResolvedStepHosts) ? places.size() : std::max<size_t>(1, named.size());
   if (tables.jobs.steps_of(id).size() + more > most) return refuse(code::kTooManySteps(id, most));
+  if (spec.step->never_waits && !never_starts) return check_free_room(tables, spec, *job, places);
   return {};
 }
 
@@ -400,12 +424,7 @@ void start_steps(ApplyContext& context, const Job& job) {
   JobTable& jobs = context.tables.jobs;
   const IdSet& all = jobs.waiting_steps_of(job.id);
   if (all.empty() || job.state != JobState::kRunning || !takes_steps(job)) return;
-  StepRoom room(job);
-  for (const JobId id : jobs.sharing_steps_of(job.id)) {
-    context.count_progress();
-    const JobTable::StepPlace row = jobs.place_of_row(id);
-    room.take(*row.step, row.held);
-  }
+  StepRoom room = room_beside_steps(context.tables, job);
   std::vector<std::vector<JobId>> steps;  // the oldest, each with its records on all hosts
   JobId last = 0;
   for (const JobId id : all) {  // a copy: they start

@@ -416,6 +416,24 @@ TEST(StepsWithShares, WaitUntilOthersHaveGivenBackTheirProcessors) {
   EXPECT_EQ(c.job(4).why, Why::kNone);
 }
 
+TEST(StepsWithShares, OneThatNeverWaitsLearnsTheFreeCpus) {
+  TwoHosts c;
+  c.upgrade_to(since(kVersion08));
+  const auto at_once = [&c](std::vector<uint32_t> tasks, std::vector<std::string> hosts) {
+    JobSpec spec = tasks_of(1, StepShare::kExact, std::move(tasks), std::move(hosts));
+    Step step = *spec.step;
+    step.never_waits = true;
+    spec.step = std::make_shared<const Step>(std::move(step));
+    return c.run(alice(), spec);
+  };
+  const JobId first = at_once({2}, {"n2"}).job;
+  EXPECT_EQ(c.job(first).state, JobState::kStarting);
+  EXPECT_FALSE(c.job(first).spec.step->never_waits);
+  EXPECT_EQ(at_once({1, 1}, {"n1", "n2"}).message,
+            "the step does not fit beside the other steps of job 1; the free CPUs per host are 2,0");
+  EXPECT_EQ(c.job(at_once({2}, {"n1"}).job).spec.step->number, 1U);
+}
+
 TEST(StepsWithShares, StartOnAllTheirHostsTogether) {
   TwoHosts c;
   c.upgrade_to(since(kSlurmVersion));
