@@ -274,6 +274,12 @@ inline constexpr Rule kCancelAtLimit{kVersion08};
 inline constexpr Rule kDependencyMemory{kVersion08};
 // A job that could not start is tried on another host (failed_launches.h).
 inline constexpr Rule kFailedLaunches{kVersion08};
+// An attempt with a lease may be paused, so it is never assumed to have reached its time limit.
+inline constexpr Rule kPausingLeases{kVersion08};
+// A batch job from a Slurm command restarts after a lost host, unless it forbids every requeue.
+inline constexpr Rule kSlurmJobsRestart{kVersion08};
+// Only attempts that were lost or hung count against kMaxLostStarts.
+inline constexpr Rule kCountLostAttempts{kVersion08};
 
 }  // namespace rule
 
