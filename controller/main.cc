@@ -236,16 +236,16 @@ int main(int argc, char** argv) {
       "Mark the log entry with this index to be skipped, and exit. Use this when an entry keeps "
       "crashing the controller. Afterwards, start the controller without --skip-entry");
   app.add_option("--lease-ms", flags.lease_ms,
-                 "If a host cannot reach the primary for this long, its --requeue jobs are stopped "
-                 "and requeued; 0: wait for the host to return")
-      ->capture_default_str();
+                 "If a host cannot reach the primary for this long, it pauses the jobs that can "
+                 "restart, and they restart elsewhere unless it returns soon; 0: wait for the host "
+                 "(default: the host timeout, or 300000 if that is 0)");
   app.add_option("--expedite-lease-ms", flags.expedite_lease_ms,
                  "If a host cannot reach the primary for this long, its expedited jobs are paused, "
                  "and are requeued shortly afterwards; 0: use --lease-ms")
       ->capture_default_str();
   app.add_option("--host-timeout-s", flags.host_timeout_s,
-                 "If a host does not respond for this long, mark its jobs as LOST (does not apply "
-                 "to --requeue jobs); 0: never")
+                 "If a host does not respond for this long, mark its jobs as LOST (for jobs that "
+                 "can restart, see --lease-ms); 0: never")
       ->capture_default_str();
   app.add_option(
          "--mass-silence-hosts", flags.mass_silence_hosts,

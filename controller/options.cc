@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstring>
 #include <utility>
 
@@ -212,7 +213,21 @@ absl::Status take_metrics(const Flags& flags, service::DaemonOptions* out) {
   return absl::OkStatus();
 }
 
+constexpr uint32_t kMinLeaseMs = 2000, kMaxLeaseMs = 86'400'000;
+
+// A lease proves that its jobs have stopped, so it also ends where the host timeout never does.
+uint32_t default_lease_ms(uint32_t host_timeout_s) {
+  if (host_timeout_s == 0) return service::ServiceOptions().lease_ms;
+  return static_cast<uint32_t>(
+      std::clamp<uint64_t>(uint64_t{host_timeout_s} * 1000, kMinLeaseMs, kMaxLeaseMs));
+}
+
 absl::Status set_recovery(const Flags& flags, service::ServiceOptions* out) {
+  out->lease_ms = flags.lease_ms.value_or(default_lease_ms(flags.host_timeout_s));
+  if (out->lease_ms != 0 && (out->lease_ms < kMinLeaseMs || out->lease_ms > kMaxLeaseMs))
+    return InvalidArgumentError(StrCat("--lease-ms ", out->lease_ms,
+                                       " must be 0 (no requeue) or between ", kMinLeaseMs, " and ",
+                                       kMaxLeaseMs));
   if (flags.expedite_lease_ms != 0 &&
       (flags.expedite_lease_ms < 1000 || flags.expedite_lease_ms > 60000))
     return InvalidArgumentError(StrCat("--expedite-lease-ms ", flags.expedite_lease_ms,
@@ -267,11 +282,7 @@ absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
   out.history.max_bytes = flags.history_max_mb << 20;
   out.consensus.election_timeout_ms = flags.election_timeout_ms;
   out.service.node_id = out.consensus.self;
-  if (flags.lease_ms != 0 && (flags.lease_ms < 2000 || flags.lease_ms > 86400000))
-    return InvalidArgumentError(StrCat("--lease-ms ", flags.lease_ms,
-                                       " must be 0 (no requeue) or between 2000 and 86400000"));
   out.service.host_grace_ms = flags.host_grace_ms;
-  out.service.lease_ms = flags.lease_ms;
   if (absl::Status set = set_recovery(flags, &out.service); !set.ok()) return set;
   const auto login_hosts = HostNames::parse(flags.login_hosts);
   if (!login_hosts.ok())

@@ -4,6 +4,7 @@
 #define XCE_CONTROLLER_OPTIONS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,7 +28,7 @@ struct Flags {
   int heartbeat_ms = 30;
   int election_timeout_ms = 300;
   uint64_t host_grace_ms = 10000;
-  uint32_t lease_ms = 30000;
+  std::optional<uint32_t> lease_ms;  // by default, the host timeout
   uint32_t expedite_lease_ms = 2000;
   uint32_t host_timeout_s = 300;
   uint32_t mass_silence_hosts = 8;

@@ -41,6 +41,20 @@ TEST(Options, OneOfThreeListensOnItsEntry) {
   EXPECT_EQ(options->consensus.peers.size(), 3u);
 }
 
+TEST(Options, TheLeaseLastsAsLongAsTheHostTimeoutUnlessItIsGiven) {
+  Flags flags = three(1);
+  const auto lease_ms = [&flags] { return make_options(flags).value().service.lease_ms; };
+  EXPECT_EQ(lease_ms(), 300'000u);
+  flags.host_timeout_s = 60;
+  EXPECT_EQ(lease_ms(), 60'000u);
+  flags.host_timeout_s = 1;
+  EXPECT_EQ(lease_ms(), 2000u);
+  flags.host_timeout_s = 0;
+  EXPECT_EQ(lease_ms(), 300'000u);
+  flags.lease_ms = 0;
+  EXPECT_EQ(lease_ms(), 0u);
+}
+
 TEST(Options, DialGoesElsewhere) {
   Flags flags = three(1);
   flags.dial = {"2=127.0.0.1:8002"};

@@ -18,9 +18,9 @@ namespace xce::service {
 struct ServiceOptions {
   uint64_t node_id = 1;
   uint64_t host_grace_ms = 10000;  // silence after which a host is declared lost
-  // How long a requeueable job may run after a hello of its host's worker. The worker then stops
+  // How long a job that can restart may run after a hello of its host's worker. The host then pauses
   // it, and it starts elsewhere kFenceMs later. 0: such jobs wait for their host, as others do.
-  uint32_t lease_ms = 30000;
+  uint32_t lease_ms = 300'000;
   // The rest of this group is described in docs/internals/attempts.md.
   uint32_t short_lease_ms = 2000;  // of expedited jobs; 0: they have the ordinary lease
   uint64_t host_timeout_ms =

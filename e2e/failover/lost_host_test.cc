@@ -268,7 +268,7 @@ TEST_F(LostHost, AStoppedWorkerThatWakesLateDisturbsNothing) {
   EXPECT_TRUE(reaches(1, XCE_JOB_KILLED));
 }
 
-// With no controller at all: jobs with a lease stop by their own choice, the others go on, limits
+// With no controller at all: jobs with a lease pause and later continue, the others go on, limits
 // are kept, results are told later.
 TEST_F(LostHost, AnOutageOfTheWholeClusterLongerThanTheLease) {
   ASSERT_NO_FATAL_FAILURE(start_lost(1));
@@ -289,8 +289,12 @@ TEST_F(LostHost, AnOutageOfTheWholeClusterLongerThanTheLease) {
       if (absl::StrContains(line, command)) return true;
     return false;
   };
-  EXPECT_TRUE(
-      wait_until([&] { return !alive("/jobs/1.1/script") && !alive("/bin/sleep 600"); }, kLimit))
+  const auto writes = [&] {
+    const size_t before = read_file(work() + "/beats").size();
+    return wait_until([&] { return read_file(work() + "/beats").size() > before; },
+                      milliseconds(500));
+  };
+  EXPECT_TRUE(wait_until([&] { return !writes() && !alive("/bin/sleep 600"); }, kLimit))
       << "the lease, and the time limit, hold without a controller";
   std::ofstream(gate).put('x');
   EXPECT_TRUE(wait_until([&] { return !alive("plain;"); }, kLimit));
@@ -299,8 +303,9 @@ TEST_F(LostHost, AnOutageOfTheWholeClusterLongerThanTheLease) {
   EXPECT_EQ(job(2).exit_code, 7);
   EXPECT_EQ(read_file(work() + "/plain"), "ran\n");
   EXPECT_TRUE(reaches(3, XCE_JOB_TIMEOUT));
-  EXPECT_TRUE(runs_attempt(1, 2, kLimit)) << xce({"job", "1"}).out;
-  EXPECT_TRUE(beats_are("1 2")) << beats();
+  EXPECT_TRUE(wait_until(writes, kLimit));
+  EXPECT_TRUE(runs_attempt(1, 1, kLimit)) << xce({"job", "1"}).out;
+  EXPECT_EQ(beats(), "1");
   EXPECT_EQ(xce({"kill", "1"}).code, 0);
   EXPECT_TRUE(reaches(1, XCE_JOB_KILLED));
 }

@@ -184,7 +184,7 @@ class AgentTest : public ::testing::Test {
     absl::MutexLock lock(&cluster_.mutex);
     std::string text;
     for (const Report& r : cluster_.applied) {
-      if (r.job == id) text.push_back("SFXTCR"[static_cast<int>(r.kind)]);
+      if (r.job == id) text.push_back("SFXTCRVGL"[static_cast<int>(r.kind)]);
     }
     return text;
   }

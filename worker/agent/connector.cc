@@ -98,9 +98,9 @@ int Connector::hello(bool* joined) {
   supervisor_->post(ReportsApplied{hello.outbox_applied});
   // The primary answers a hello only while it surely leads, and gives this host's jobs away no
   // sooner than their lease after it: so the lease counts from before the hello left.
-  constexpr int64_t kWithoutEnd = int64_t{1} << 62;
   supervisor_->post(LeaseGranted{
-      sent_ms, hello.lease_ms == 0 ? kWithoutEnd : sent_ms + hello.lease_ms, reflector_.in_step()});
+      sent_ms, hello.lease_ms == 0 ? LeaseGranted::kWithoutEnd : sent_ms + hello.lease_ms,
+      reflector_.in_step()});
   return 0;
 }
 

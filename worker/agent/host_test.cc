@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "worker/agent/agent_testutil.h"
@@ -26,30 +27,49 @@ TEST_F(AgentTest, AJobWithRequeueRunsUnderALeaseThatHellosRenew) {
   EXPECT_TRUE(reaches(17, JobState::kCompleted)) << message(17);
 }
 
-TEST_F(AgentTest, WithoutControllersALeasedJobEndsAndAnotherGoesOn) {
+// Whether the first process of the job's first attempt is stopped, or waits for a stopped child.
+bool is_paused(const std::string& data_dir, JobId id) {
+  const pid_t first = JobStore(data_dir, "n1", {}).read_status({id, 1}).started.value().pid;
+  std::vector<pid_t> tree = descendants(first);
+  tree.push_back(first);
+  return std::any_of(tree.begin(), tree.end(), [](pid_t pid) {
+    return read_small_file("/proc/" + std::to_string(pid) + "/stat").find(") T ") !=
+           std::string::npos;
+  });
+}
+
+TEST_F(AgentTest, WithoutControllersALeasedJobPausesAndAnotherGoesOn) {
   with_cluster([&] { cluster_.lease_ms = 1000; });
   daemon_->link.dispatch(17, 1, until("stop"), data_, true, true);
   daemon_->link.dispatch(18, 1, until("stop"), data_);
   ASSERT_TRUE(reaches(17, JobState::kRunning));
   ASSERT_TRUE(reaches(18, JobState::kRunning));
   with_cluster([&] { cluster_.reachable = false; });
-  ASSERT_TRUE(eventually([&] { return daemon_->supervisor.alive().size() == 1; }));
-  EXPECT_EQ(daemon_->supervisor.alive().front().job, 18u);
-  with_cluster([&] { cluster_.reachable = true; });
-  ASSERT_TRUE(reaches(17, JobState::kLost));
-  EXPECT_NE(message(17).find("lease"), std::string::npos);
+  ASSERT_TRUE(eventually([&] { return is_paused(data_, 17); }));
   touch("stop");
+  ASSERT_TRUE(eventually([&] { return daemon_->supervisor.alive().size() == 1; }));
+  EXPECT_EQ(daemon_->supervisor.alive().front().job, 17u);
+  with_cluster([&] { cluster_.reachable = true; });
+  EXPECT_TRUE(reaches(17, JobState::kCompleted));
   EXPECT_TRUE(reaches(18, JobState::kCompleted));
 }
 
-TEST_F(AgentTest, ADeadWorkersLeasedJobEndsToo) {
+TEST_F(AgentTest, ADeadWorkersLeasedJobsPauseAndOnlyCurrentAttemptsContinue) {
   with_cluster([&] { cluster_.lease_ms = 1000; });
-  daemon_->link.dispatch(17, 1, until("never"), data_, true, true);
-  ASSERT_TRUE(reaches(17, JobState::kRunning));
+  for (const JobId id : {17, 18}) {
+    const std::string script =
+        "trap '' TERM; until [ -e stop ]; do sleep 0.01; done; echo $XCE_JOB_ID >> continued";
+    daemon_->link.dispatch(id, 1, {"sh", "-c", script}, data_, true, true);
+    ASSERT_TRUE(reaches(id, JobState::kRunning));
+  }
   daemon_.reset();
-  ASSERT_TRUE(eventually([&] { return shepherds().empty(); }));
+  ASSERT_TRUE(eventually([&] { return is_paused(data_, 17) && is_paused(data_, 18); }));
+  touch("stop");
+  with_cluster([&] { cluster_.jobs[18].state = JobState::kKilled; });
   start();
-  EXPECT_TRUE(reaches(17, JobState::kLost));
+  EXPECT_TRUE(reaches(17, JobState::kCompleted));
+  EXPECT_TRUE(job_dirs_gone());
+  EXPECT_EQ(read_small_file(data_ + "/continued"), "17\n");
 }
 
 TEST_F(AgentTest, ADispatchThatLayAboutWhileTheLeaseRanOutIsNotStarted) {
@@ -101,18 +121,19 @@ TEST_F(AgentTest, AStuckWorkerReportsAFaultFallsSilentAndStartsNothingThatWasGiv
   stall_ = {500, 1500};
   restart();
   with_cluster([&] { cluster_.lease_ms = 1000; });
-  daemon_->link.dispatch(16, 1, {"sleep", "1000"}, data_, true, true);
+  daemon_->link.dispatch(16, 1, {"sh", "-c", "until [ -e stop ]; do sleep 0.01; done"}, data_, true, true);
   ASSERT_TRUE(reaches(16, JobState::kRunning));
   ASSERT_TRUE(eventually([&] { return daemon_->outbox->confirmed() == 1; }));
   hangs_ = true;
   daemon_->link.dispatch(17, 1, {"sh", "-c", "echo 17 >> ran"}, data_);
   ASSERT_TRUE(eventually([&] { return told_fault().find("is stuck") != std::string::npos; }));
   daemon_->link.dispatch(18, 1, {"sh", "-c", "echo 18 >> ran"}, data_);
-  ASSERT_TRUE(eventually([&] { return shepherds().empty(); })) << "the lease must expire";
+  ASSERT_TRUE(eventually([&] { return is_paused(data_, 16); })) << "the lease must expire";
   with_cluster([&] { cluster_.jobs[17].state = cluster_.jobs[18].state = JobState::kKilled; });
   hangs_ = false;
   ASSERT_TRUE(eventually([&] { return told_fault().empty(); }));
-  EXPECT_TRUE(reaches(16, JobState::kLost));
+  touch("stop");
+  EXPECT_TRUE(reaches(16, JobState::kCompleted));
   daemon_->link.dispatch(19, 1, {"sh", "-c", "echo 19 >> ran"}, data_);
   ASSERT_TRUE(reaches(19, JobState::kCompleted));
   EXPECT_TRUE(job_dirs_gone());

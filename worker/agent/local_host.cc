@@ -57,7 +57,6 @@ class LocalHost final : public JobHost {
   absl::Status open() override;
   std::vector<HostEvent> wait(int64_t timeout_ms) override;
   void wake() override;
-  uint64_t random_number() override { return (uint64_t{random_()} << 32) | random_(); }
   std::string site_fault() override { return site_.fault(); }
   bool owes_epilog(Key job) override { return site_.owes_epilog(job); }
   std::vector<SiteFailure> take_site_failures() override { return site_.take_failures(); }
@@ -74,8 +73,7 @@ class LocalHost final : public JobHost {
   }
   absl::Status write_lease(const Lease& lease) override;
 
-  Preparation prepare(const Launch& launch, Key job, HeldResources held,
-                      uint64_t lease_epoch) override;
+  Preparation prepare(const Launch& launch, Key job, HeldResources held) override;
   void set_cluster_id(uint64_t id) override { cluster_id_ = id; }
   void release(Key key) override;
   void remove(Key key) override {
@@ -140,7 +138,6 @@ class LocalHost final : public JobHost {
   ImexDevices imex_;
   const UniqueFd epoll_{epoll_create1(EPOLL_CLOEXEC)};
   const UniqueFd wake_{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
-  std::random_device random_;
   std::unique_ptr<SharedLease> shared_lease_;
   uint64_t cluster_id_ = 0;
   Membership membership_;  // as last read from the worker's file
@@ -238,7 +235,9 @@ std::optional<Lease> LocalHost::read_lease() {
   const std::optional<Lease> written = worker::read_lease(options_.data_dir, &name);
   shared_lease_ = SharedLease::attach(name, /*writable=*/true);
   if (shared_lease_ != nullptr) return shared_lease_->read();
-  shared_lease_ = SharedLease::create(random_number() | 1, written.value_or(Lease()));
+  std::random_device random;
+  const uint64_t cookie = (uint64_t{random()} << 32) | random() | 1;
+  shared_lease_ = SharedLease::create(cookie, written.value_or(Lease()));
   if (shared_lease_ == nullptr) {
     spdlog::warn(
         "cannot create System V shared memory for the host's lease: {}; a slow disk may pause or "
@@ -299,8 +298,7 @@ void LocalHost::set_founder(std::vector<std::string>* env) {
     env->push_back(absl::StrCat(prefix, membership_.founder_id));
 }
 
-Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held,
-                               uint64_t lease_epoch) {
+Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held) {
   std::optional<UserOnHost> user;
   if (Preparation found = find_user(launch.job.spec, &user);
       found.result != Preparation::Result::kReady)
@@ -315,7 +313,6 @@ Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held
   ShepherdSpec spec = store_.spec_of(launch.job, user, held);
   if (!site_.prepare(job, spec)) return {Preparation::Result::kWait};
   if (held.cpus != 0) bind(launch.key, job, held.lenders, &spec);
-  spec.lease_epoch = lease_epoch;
   spec.lease_segment = shared_lease_name().segment;
   spec.lease_cookie = shared_lease_name().cookie;
   spec.cluster_id = cluster_id_;

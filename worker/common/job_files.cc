@@ -91,6 +91,13 @@ std::string encode_change(AttemptName name, const StatusChange& change) {
   return r.encode();
 }
 
+std::string encode_lease_pauses(AttemptName name, uint32_t total_s) {
+  Record r = record_of(name);
+  r.add("kind", "lease_pauses");
+  r.add("total_s", total_s);
+  return r.encode();
+}
+
 Status decode_status(AttemptName name, std::string_view bytes) {
   std::vector<Record> records;
   decode_records(bytes, &records);
@@ -107,6 +114,8 @@ Status decode_status(AttemptName name, std::string_view bytes) {
     } else if (kind == "stopping") {
       StatusStopping& to = status.stops.emplace_back();
       XCE_STATUS_STOPPING_FIELDS(XCE_GET)
+    } else if (kind == "lease_pauses") {
+      r.get("total_s", &status.lease_paused_s);
     } else if (kind == "exit") {
       StatusExit& to = status.exit.emplace();
       XCE_STATUS_EXIT_FIELDS(XCE_GET)

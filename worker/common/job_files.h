@@ -52,6 +52,7 @@ std::string encode_started(AttemptName name, const StatusStarted& started);
 std::string encode_exit(AttemptName name, const StatusExit& exit);
 std::string encode_stopping(AttemptName name, const StatusStopping& from);
 std::string encode_change(AttemptName name, const StatusChange& change);
+std::string encode_lease_pauses(AttemptName name, uint32_t total_s);
 Status decode_status(AttemptName name, std::string_view bytes);
 
 // Which hosts the job has; of a step, those of its job.

@@ -87,7 +87,6 @@ ShepherdSpec spec_of_0_1(const Record& record) {
   record.get("cgroup", &spec.cgroups);
   record.get("limit_cpus", &spec.limit_cpus);
   record.get("max_processes", &spec.max_processes);
-  record.get("lease_epoch", &spec.lease_epoch);
   record.get("run_as", &spec.run_as);
   record.get("uid", &spec.uid);
   record.get("gid", &spec.gid);

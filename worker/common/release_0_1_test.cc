@@ -54,7 +54,6 @@ TEST(WorkerFiles01, ReadsTheSpecOfAJob) {
   EXPECT_EQ(spec.gpus, (std::vector<uint32_t>{0, 3}));
   EXPECT_EQ(spec.cgroups, Texts{"/parent"});
   EXPECT_TRUE(spec.has_script && spec.leased() && spec.run_as);
-  EXPECT_EQ(spec.lease_epoch, 9u);
   EXPECT_EQ(spec.uid, 1000u);
   EXPECT_EQ(spec.groups, std::vector<uint32_t>{27});
 }

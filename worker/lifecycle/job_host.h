@@ -81,7 +81,6 @@ class JobHost : public SitePrograms {
   virtual std::vector<HostEvent> wait(int64_t timeout_ms) = 0;
   // From any thread.
   virtual void wake() = 0;
-  virtual uint64_t random_number() = 0;
   // Why the health check says that this host should start no jobs, or "".
   virtual std::string site_fault() = 0;
   // See Prologs.
@@ -99,8 +98,7 @@ class JobHost : public SitePrograms {
   // ---- job directories (worker/common/job_files.h)
   // Does all that precedes the shepherd: user lookup, prolog, CPU binding, the job's directory.
   // `job` is the attempt itself, or the job of a step.
-  virtual Preparation prepare(const Launch& launch, Key job, HeldResources held,
-                              uint64_t lease_epoch) = 0;
+  virtual Preparation prepare(const Launch& launch, Key job, HeldResources held) = 0;
   // For the environment of the jobs that are prepared from now on.
   virtual void set_cluster_id(uint64_t /*id*/) {}
   // Undoes prepare(), except for the directory.

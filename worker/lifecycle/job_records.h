@@ -34,7 +34,6 @@ struct ShepherdSpec {
   uint32_t job_cpus = 0;             // of the whole job here, where `job` is a step; 0: not known
   std::string processors;            // that it is bound to, "0,8,1,9"; "": none in particular
   std::string job_processors;        // likewise of the whole job here
-  uint64_t lease_epoch = 0;          // that it was launched in: lease.h
   int64_t lease_segment = 0;         // with the next: a SharedLease::Name
   uint64_t lease_cookie = 0;
   std::vector<uint32_t> gpus;  // that it was given, by their numbers on this host
@@ -57,7 +56,7 @@ struct ShepherdSpec {
   bool must_isolate_gpus = false;  // this host can close GPUs, so the job must not run otherwise
   std::string private_tmp;         // the job's private directory (mounts.h); "": none
 
-  // Such a job ends when the host's lease has run out.
+  // Such a job is paused while the host's lease has expired.
   bool leased() const { return job.spec.requeue; }
   // The short lease of an expedited attempt (lease.h); 0: none.
   int64_t short_lease_ms() const { return leased() ? job.attempts->lease_ms : 0; }
@@ -84,7 +83,6 @@ struct ShepherdSpec {
   F(job_cpus)                       \
   F(processors)                     \
   F(job_processors)                 \
-  F(lease_epoch)                    \
   F(lease_segment)                  \
   F(lease_cookie)                   \
   F(gpus)                           \
@@ -141,7 +139,7 @@ struct StatusStarted {
 
 struct StatusExit {
   int64_t time_ms = 0;
-  // COMPLETED, FAILED, KILLED, TIMEOUT, LOST (its lease ran out, or the host shut down), or PENDING
+  // COMPLETED, FAILED, KILLED, TIMEOUT, LOST (the host shut down, or its guard died), or PENDING
   // (a fault of the host kept it from starting)
   std::string outcome;
   int32_t exit_code = 0;
@@ -190,6 +188,7 @@ struct Status {
   std::optional<StatusStarted> started;
   std::vector<StatusChange> changes;
   std::vector<StatusStopping> stops;
+  uint32_t lease_paused_s = 0;  // the length of all finished pauses for an expired lease
   std::optional<StatusExit> exit;
 };
 

@@ -10,6 +10,7 @@
 #define XCE_WORKER_LIFECYCLE_LEASE_KEEPER_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "worker/lifecycle/lease.h"
 
@@ -17,9 +18,11 @@ namespace xce::worker {
 
 // The answer to a heartbeat. Times are of CLOCK_BOOTTIME.
 struct LeaseGranted {
+  static constexpr int64_t kWithoutEnd = int64_t{1} << 62;
+
   int64_t sent_ms = 0;  // when the heartbeat was sent
   int64_t until_ms = 0;
-  bool in_step = false;  // this worker knew the cluster's state, so it confirms the short leases
+  bool in_step = false;  // this worker knew the cluster's state
 };
 
 class LeaseKeeper {
@@ -29,19 +32,26 @@ class LeaseKeeper {
   void restore(const Lease& lease) { lease_ = lease; }
   // Notes the length of an attempt's short lease; 0: it has none.
   void note_short_lease(int64_t length_ms);
+  // Notes that this host has a leased attempt from before the restore of that cluster. If the lease
+  // has expired, the lost cluster may have restarted the job elsewhere. The lease is then renewed only
+  // once every lease of that cluster has expired. Returns whether this call begins such a wait.
+  bool note_restore(uint64_t cluster_id, int64_t now_ms);
 
   // Extends those leases that have not expired.
   void extend(const LeaseGranted& grant, int64_t now_ms);
-  // Also renews the expired ones: the ordinary lease under `next_epoch`, and the short leases if
-  // `may_confirm`. The grant may be older than one that was passed to extend().
-  void renew(const LeaseGranted& grant, int64_t now_ms, uint64_t next_epoch, bool may_confirm);
+  // Also renews the expired ones. Every order to kill must have reached its shepherd. The grant may
+  // be older than one that was passed to extend().
+  void renew(const LeaseGranted& grant, int64_t now_ms);
 
  private:
   void apply(const LeaseGranted& grant, bool confirm);
+  bool awaits_lost_cluster(const LeaseGranted& grant) const;
 
   Lease lease_;
   int64_t newest_sent_ms_ = 0;
   int64_t shortest_ms_ = 0;  // of all short leases so far; 0: there was none
+  std::optional<uint64_t> restored_cluster_id_;
+  std::optional<int64_t> restore_noted_ms_;  // only if the lease had expired then
 };
 
 }  // namespace xce::worker

@@ -142,6 +142,9 @@ void Lifecycle::observe_known(Key key, LocalJob* local, const Job& job, Actions*
     return;
   }
   if (is_completing(job)) return orphan({key, "its attempt has ended", true}, local, out);
+  // The job only waits for its steps, and may restart at any moment.
+  if (job.attempts->outcome != JobState::kPending && local->phase != Phase::kElsewhere)
+    return orphan({key, "the controllers have given up its script", true}, local, out);
   if (local->orphan) return;
   take_in(job, local);
   align_limit(key, local, out);
@@ -168,7 +171,8 @@ void Lifecycle::take_in(const Job& job, LocalJob* local) {
     local->earliest_s = earliest_timeout_s(job);
     local->ordered_limit_s.reset();
   }
-  local->wanted_stops = {finished_pauses_s(job), is_paused(job)};
+  // The shepherd has measured the pauses for its lease itself.
+  local->wanted_stops = {finished_pauses_s(job) - job.attempts->lease_paused_s, is_paused(job)};
   lenders_.erase({job.id, job.attempt});
   if (!job.attempts->lent_cpus.empty()) lenders_.insert({job.id, job.attempt});
   // Each restore has its own cluster ID.
@@ -457,6 +461,14 @@ void Lifecycle::on(const Stopping& event, int64_t, Actions* out) {
   report.stop_cause = static_cast<StopCause>(event.verdict.cause);
   report.stop_host = event.verdict.host;
   report.in_notice = event.verdict.in_notice;
+  out->push_back(Send{report});
+}
+
+void Lifecycle::on(const LeasePauseEnded& event, int64_t now_ms, Actions* out) {
+  const LocalJob* const local = find(event.key);
+  if (local == nullptr || local->phase == Phase::kEnded || local->orphan) return;
+  Report report = report_of(event.key, NotifyKind::kLeasePause, now_ms);
+  report.lease_paused_s = event.total_s;
   out->push_back(Send{report});
 }
 

@@ -90,6 +90,10 @@ struct Stopping {  // a restarted worker repeats it
   Key key;
   StatusStopping verdict;
 };
+struct LeasePauseEnded {  // a restarted worker repeats it
+  Key key;
+  uint32_t total_s = 0;  // see Status::lease_paused_s
+};
 struct Exited {  // the shepherd's last word
   Key key;
   int64_t time_ms = 0;
@@ -120,8 +124,9 @@ struct FinalConfirmed {      // the controller has applied the last report of th
   Key key;
 };
 
-using Event = std::variant<Observed, Disowned, Found, Started, Suspended, Resumed, Stopping, Exited,
-                           Vanished, GivenBack, NotLaunched, FinalConfirmed, ControllersReset>;
+using Event = std::variant<Observed, Disowned, Found, Started, Suspended, Resumed, Stopping,
+                           LeasePauseEnded, Exited, Vanished, GivenBack, NotLaunched,
+                           FinalConfirmed, ControllersReset>;
 
 // ---- actions ----
 
@@ -236,6 +241,7 @@ class Lifecycle {
   void on(const Suspended& event, int64_t now_ms, Actions* out);
   void on(const Resumed& event, int64_t now_ms, Actions* out);
   void on(const Stopping& event, int64_t now_ms, Actions* out);
+  void on(const LeasePauseEnded& event, int64_t now_ms, Actions* out);
   void on(const Exited& event, int64_t now_ms, Actions* out);
   void on(const Vanished& event, int64_t now_ms, Actions* out);
   void on(const GivenBack& event, int64_t now_ms, Actions* out);

@@ -18,7 +18,7 @@ constexpr int64_t kCloseMs = 500;        // for closing the PAM session of a kil
 constexpr int64_t kBriefMs = 100;        // after a job that ends sooner, the shepherd takes another
 constexpr int64_t kLookMs = 500;         // between two looks at the lease and at what the job uses
 constexpr int64_t kMaxSampleMs = 30000;  // between two samples of the tasks, as in Slurm
-constexpr int64_t kPausedLookMs = 25;    // between two looks at a short lease that has expired
+constexpr int64_t kPausedLookMs = 25;    // between two looks at a lease that has expired
 constexpr int64_t kStopWaitMs = 2000;    // from SIGTSTP to SIGSTOP, as in Slurm
 constexpr int64_t kMaxWaitMs = 1'000'000;
 
@@ -50,7 +50,6 @@ void record_end(ShepherdedJob* job, const Status& records) {
 
 Shepherding::Shepherding(ShepherdSpec spec, ShepherdedJob* job, const Clocks* clocks)
     : spec_(std::move(spec)), job_(job), clocks_(clocks), start_ms_(now_ms()) {
-  lease_.epoch = spec_.lease_epoch;
   if (spec_.job.spec.step != nullptr) earliest_s_ = earliest_timeout_s(spec_.job);
   set_limit(spec_.job.spec.time_limit_s);
   if (job_->needs_polling()) measure_at_ = start_ms_ + kLookMs;
@@ -83,7 +82,7 @@ int64_t Shepherding::timeout_ms() const {
 
 // Users' kills arrive as orders. SIGTERM means that the host or the guard is going away.
 void Shepherding::take_signals(const ShepherdedJob::Wakeup& wakeup) {
-  if (wakeup.hangup && spec_.short_lease_ms() != 0) set_paused(true);
+  if (wakeup.hangup && spec_.leased()) set_paused(true);
   if (!wakeup.terminate) return;
   const bool was_running = !terminating_ && !first_ended_;
   // A shutdown may signal all processes at once, so an exit that is seen only now can be its effect.
@@ -144,8 +143,6 @@ void Shepherding::reap() {
   const ShepherdedJob::Reaped reaped = job_->reap();
   none_left_ = reaped.none_left;
   if (reaped.first) {
-    // The guard may have enforced the lease first.
-    if (reaped.first->signal == kSigKill && spec_.leased() && lease_ran_out()) blame_lease();
     first_ended_ = true;
     course_.end = *reaped.first;
     end_ms_ = now_ms();
@@ -249,8 +246,9 @@ void Shepherding::set_limit(uint32_t seconds) {
   const bool changed = std::exchange(spec_.job.spec.time_limit_s, seconds) != seconds;
   limit_changed_ = limit_changed_ || (changed && started_);
   limit_at_ = warn_at_ = kNever;
-  if (seconds == 0 || terminating_ || clock_stopped_) return;
-  const int64_t end_ms = start_ms_ + (int64_t{seconds} + clock_stopped_s_) * 1000;
+  if (seconds == 0 || terminating_ || clock_stopped_ || paused_) return;
+  const int64_t end_ms =
+      start_ms_ + (int64_t{seconds} + clock_stopped_s_) * 1000 + lease_paused_ms_;
   limit_at_ = end_ms + std::max<int64_t>(int64_t{earliest_s_} - seconds, 0) * 1000;
   if (spec_.job.spec.warn_signal == 0 || warned_) return;
   // A program that starts inside the warning period would die before it could handle the signal.
@@ -260,65 +258,51 @@ void Shepherding::set_limit(uint32_t seconds) {
 
 // ---- leases -------------------------------------------------------------------------------------
 
-bool Shepherding::lease_ran_out() {
-  const Lease lease = job_->read_lease().value_or(lease_);
-  if (lease.epoch != spec_.lease_epoch) return true;  // it ran out, and another one began
-  lease_ = lease;
-  return clocks_->boot_ms() >= lease_.until_ms;
+int64_t Shepherding::lease_left_ms() {
+  lease_ = job_->read_lease().value_or(lease_);
+  return lease_.expiry_ms(spec_.short_lease_ms()) - clocks_->boot_ms();
 }
 
-void Shepherding::blame_lease() {
-  if (terminating_ || first_ended_) return;
-  course_.lost = code::kHostLeaseExpired();
-  cause_ = StopCause::kHostLost;
-  fault_ = {spec_.host};
-}
-
-// Stops the job when its lease expires, also during a grace period. Pauses it while its short lease
-// has expired.
+// Pauses the job while its lease has expired, also during a grace period.
 void Shepherding::keep_leases() {
-  if (!spec_.leased() || abandoned_) return;
-  if (lease_ran_out()) {
-    const bool runs = poll_script();
-    blame_lease();
-    abandon();
-    if (runs && !terminating_) terminate();
-    return;
-  }
-  int64_t wait_ms = std::min(kLookMs, lease_.until_ms - clocks_->boot_ms());
-  if (spec_.short_lease_ms() != 0) {
-    // The worker orders its kills before it confirms the lease.
-    if (paused_) read_orders();
-    if (abandoned_) return;
-    const int64_t left_ms = lease_.confirmed_ms + spec_.short_lease_ms() - clocks_->boot_ms();
-    set_paused(left_ms <= 0);
-    wait_ms = paused_ ? kPausedLookMs : std::min(wait_ms, left_ms);
-  }
-  lease_look_at_ = now_ms() + wait_ms;
+  if (!spec_.leased()) return;
+  const int64_t left_ms = lease_left_ms();
+  if (paused_) read_orders();  // the worker orders its kills before it renews the lease
+  set_paused(left_ms <= 0 || (paused_ && abandoned_));
+  lease_look_at_ = now_ms() + (paused_ ? kPausedLookMs : std::min(kLookMs, left_ms));
 }
 
 void Shepherding::set_paused(bool paused) {
   if (paused == paused_) return;
   paused_ = paused;
   if (paused || !suspended_ || terminating_) signal_all(paused ? kSigStop : kSigCont);
+  if (first_ended_) return;
+  if (paused && !clock_stopped_) paused_at_ms_ = now_ms();
+  if (!paused) count_pause();
+  set_limit(spec_.job.spec.time_limit_s);
 }
 
+// The controllers learn only of whole seconds.
+void Shepherding::count_pause() {
+  const std::optional<int64_t> since_ms = std::exchange(paused_at_ms_, std::nullopt);
+  if (!since_ms || !started_) return;
+  const int64_t earlier_s = lease_paused_ms_ / 1000;
+  lease_paused_ms_ += now_ms() - std::max(*since_ms, start_ms_);
+  Status records;
+  records.lease_paused_s = static_cast<uint32_t>(lease_paused_ms_ / 1000);
+  if (records.lease_paused_s != earlier_s) publish(records);
+}
+
+// Another attempt may run already, so a job whose lease has expired is never continued.
 void Shepherding::abandon() {
   abandoned_ = true;
-  lease_look_at_ = kNever;
-  if (spec_.short_lease_ms() != 0) set_paused(true);
+  if (spec_.leased() && (spec_.short_lease_ms() != 0 || lease_left_ms() <= 0)) set_paused(true);
   if (kill_at_ != kNever) kill_at_ = std::min(kill_at_, now_ms() + grace_left_ms());
 }
 
-// An abandoned attempt gets only the margin that the controllers allow before the next attempt.
-// That margin counts from the lease's expiry, which is long past when a frozen host wakes. An
-// expedited attempt has no margin. A shorter grace period holds, or the job could outlast its limit.
-int64_t Shepherding::grace_left_ms() {
+int64_t Shepherding::grace_left_ms() const {
   if (!abandoned_) return spec_.grace_ms();
-  if (paused_) return 0;
-  const int64_t most_ms = std::min<int64_t>(spec_.kill_wait_ms, spec_.grace_ms());
-  if (!spec_.leased() || !lease_ran_out()) return most_ms;
-  return std::clamp<int64_t>(lease_.until_ms + spec_.kill_wait_ms - clocks_->boot_ms(), 0, most_ms);
+  return paused_ ? 0 : std::min<int64_t>(spec_.kill_wait_ms, spec_.grace_ms());
 }
 
 // ---- orders and signals -------------------------------------------------------------------------
@@ -480,7 +464,7 @@ void Shepherding::stop_for_host(const std::string& host) {
   cause_ = StopCause::kHostLost;
   fault_ = {host};
   // An expedited job gets SIGKILL at once, so no SIGSTOP need precede its verdict.
-  paused_ = spec_.short_lease_ms() != 0;
+  if (spec_.short_lease_ms() != 0) paused_ = true;
   abandon();
   kill_job(0);
 }

@@ -132,12 +132,12 @@ class Shepherding {
   void keep_limits(int64_t now_ms);
   bool finish(bool reusable);
 
-  bool lease_ran_out();
-  void blame_lease();
+  int64_t lease_left_ms();
   void keep_leases();
   void set_paused(bool paused);
+  void count_pause();
   void abandon();
-  int64_t grace_left_ms();
+  int64_t grace_left_ms() const;
 
   void read_orders();
   void obey(const std::string& order);
@@ -177,11 +177,13 @@ class Shepherding {
   bool clock_stopped_ = false, limit_changed_ = false;
   bool first_ended_ = false, none_left_ = false, terminating_ = false, suspended_ = false;
   bool started_ = false, warned_ = false, announced_ = false;
-  bool killed_outright_ = false;     // SIGKILL was ordered, and no SIGTERM before it
-  uint32_t signals_ = 0;             // the number of the last one
-  uint64_t signals_restore_id_ = 0;  // the restore since which that number counts
-  Lease lease_;                      // of the job's epoch, as last read
-  bool paused_ = false;              // its short lease has expired: nothing may continue it
+  bool killed_outright_ = false;         // SIGKILL was ordered, and no SIGTERM before it
+  uint32_t signals_ = 0;                 // the number of the last one
+  uint64_t signals_restore_id_ = 0;      // the restore since which that number counts
+  Lease lease_;                          // as last read
+  bool paused_ = false;                  // its lease has expired: nothing may continue it
+  std::optional<int64_t> paused_at_ms_;  // unless the pause is part of one by an administrator
+  int64_t lease_paused_ms_ = 0;          // the finished pauses, which the time limit omits
   bool abandoned_ = false;   // another attempt may start soon, which shortens the grace period
   bool with_steps_ = false;  // the job's steps have their own order to stop
   uint32_t earliest_s_ = 0;  // see earliest_timeout_s()

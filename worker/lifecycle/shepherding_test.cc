@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "worker/lifecycle/guarding.h"
 #include "worker/lifecycle/orders.h"
@@ -76,6 +77,7 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   }
   void publish_in_background(const Status& records) override {
     absl::StrAppend(&files, "background@", now_ms, " ");
+    lease_paused_s = std::max(lease_paused_s, records.lease_paused_s);
     for (const StatusStopping& stop : records.stops)
       absl::StrAppend(&signals, stop.in_notice ? "notice" : "stopping", stop.cause, "@", now_ms,
                       " ");
@@ -103,7 +105,8 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   bool logs_sigcont = false;
   int marked = 0;
   std::map<int64_t, std::function<void()>> script;  // what happens when
-  Lease lease{kExpiryMs, 1, 0};
+  Lease lease{kExpiryMs};
+  uint32_t lease_paused_s = 0;
   Wakeup wakeup;
   std::string orders;
   std::optional<ProcessEnd> end;
@@ -119,7 +122,6 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
 ShepherdSpec leased_spec() {
   ShepherdSpec spec;
   spec.job.spec.requeue = true;
-  spec.lease_epoch = 1;
   return spec;
 }
 
@@ -329,57 +331,75 @@ TEST(Verdict, AStepsMarkSaysWhetherItsJobMustStop) {
   EXPECT_EQ(mark_after(step_spec(0, /*no_kill=*/true), "", /*shutdown=*/true), StopKind::kOther);
 }
 
-TEST(Shepherding, ExpiredLeaseGivesFiveSecondsOfGrace) {
-  FakeJob job;
-  supervise(leased_spec(), &job);
-  EXPECT_EQ(job.signals, "15@30000 9@35000 ");
-  EXPECT_EQ(job.outcome, "LOST");
+// A job with a limit of 60 s and a warning 10 s before it, whose lease is renewed after 100 s.
+void run_through_outage(FakeJob* job, const std::string& orders_before_renewal = "") {
+  ShepherdSpec spec = leased_spec();
+  spec.job.spec.time_limit_s = 60;
+  spec.job.spec.warn_signal = 12;
+  spec.job.spec.warn_before_s = 10;
+  job->logs_sigcont = true;
+  job->script[kExpiryMs + 100'000] = [=] {
+    job->orders = orders_before_renewal;
+    job->lease.until_ms = INT32_MAX;
+  };
+  job->script[200'000] = [=] { job->orders = "kill 9\n"; };
+  supervise(spec, job);
 }
 
-TEST(Shepherding, ExpiredLeaseDoesNotLengthenAShortGracePeriod) {
+TEST(Shepherding, ExpiredLeasePausesTheJobAndItsTimeLimit) {
   FakeJob job;
-  auto spec = leased_spec();
-  Recovery recovery;
-  recovery.grace_s = 1;
-  spec.job.spec.recovery = recovery;
-  supervise(spec, &job);
-  EXPECT_EQ(job.signals, "15@30000 9@31000 ");
+  run_through_outage(&job);
+  EXPECT_TRUE(absl::StartsWith(job.signals, "19@30000 18@130000 12@150000 15@160000 "))
+      << job.signals;
+  EXPECT_EQ(job.lease_paused_s, 100u);
+  EXPECT_EQ(job.outcome, "TIMEOUT");
 }
 
-TEST(Shepherding, GraceCountsFromTheExpiry) {
+TEST(Shepherding, PausedAttemptThatWasGivenUpNeverContinues) {
   FakeJob job;
-  freeze_until(kExpiryMs + 3000, &job);
-  supervise(leased_spec(), &job);
-  EXPECT_EQ(job.signals, "15@33000 9@35000 ");
+  run_through_outage(&job, "cause 4 1 n1\nkill 0\n");
+  EXPECT_EQ(job.signals, "19@30000 9@130000 ");
 }
 
-TEST(Shepherding, ThawedAttemptGetsOnlySigkillWhateverElseIsDue) {
+TEST(Shepherding, PausedJobThatWasCancelledContinuesForItsGracePeriod) {
+  FakeJob job;
+  run_through_outage(&job, "cause 1 0 \nkill 0\n");
+  EXPECT_TRUE(absl::StartsWith(job.signals, "19@30000 15@130000 18@130000 9@")) << job.signals;
+}
+
+TEST(Shepherding, PauseInsideAnAdministratorsSuspensionIsNotCountedTwice) {
+  FakeJob job;
+  job.script[1000] = [&] { job.orders = limit_order({0, true}) + "suspend\n"; };
+  run_through_outage(&job);
+  EXPECT_EQ(job.signals, "19@1000 19@30000 9@200000 ");
+  EXPECT_EQ(job.lease_paused_s, 0u);
+}
+
+TEST(Shepherding, ThawedAttemptIsPausedBeforeAnythingElseThatIsDue) {
   const std::map<std::string, std::function<void(FakeJob*)>> cases = {
-      {"nothing", [](FakeJob* /*job*/) {}},
-      {"new lease",
-       [](FakeJob* job) {
-         job->lease = {90'000, 3, 0};
-       }},
-      {"kill", [](FakeJob* job) { job->orders = "cause 4 1 n1\nkill 0\n"; }},
-      {"signal", [](FakeJob* job) { job->orders = "kill 10 1 0\n"; }},
-      {"shutdown", [](FakeJob* job) { job->wakeup.terminate = true; }},
+      {"19@50000 9@60000 ", [](FakeJob* /*job*/) {}},
+      {"19@50000 9@50000 ", [](FakeJob* job) { job->orders = "cause 4 1 n1\nkill 0\n"; }},
+      {"19@50000 10@50000 9@60000 ", [](FakeJob* job) { job->orders = "kill 10 1 0\n"; }},
   };
   ShepherdSpec spec = leased_spec();
   spec.job.spec.time_limit_s = 20;
   spec.job.spec.warn_signal = 12;
   for (const auto& each : cases) {
     FakeJob job;
+    job.logs_sigcont = true;
     freeze_until(50'000, &job, [&] { each.second(&job); });
+    job.script[60'000] = [&] { job.orders = "kill 9\n"; };
     supervise(spec, &job);
-    EXPECT_EQ(job.signals, "9@50000 ") << each.first;
-    EXPECT_EQ(job.outcome, "LOST") << each.first;
+    EXPECT_EQ(job.signals, each.first);
   }
 }
 
-TEST(Shepherding, JobThatTheGuardKilledIsLost) {
+TEST(Shepherding, ShutdownDoesNotContinueAPausedJob) {
   FakeJob job;
-  freeze_until(50'000, &job, [&] { job.signal_job(kSigKill); });
+  job.logs_sigcont = true;
+  job.script[50'000] = [&] { job.wakeup.terminate = true; };
   supervise(leased_spec(), &job);
+  EXPECT_EQ(job.signals, "19@30000 9@50000 ");
   EXPECT_EQ(job.outcome, "LOST");
 }
 
@@ -535,21 +555,20 @@ TEST(Shepherding, SamplesSeveralTasksAtGrowingIntervals) {
   EXPECT_EQ(samples(2), "500 1000 2000 4000 8000 16000 32000 62000 92000 ");
 }
 
-TEST(Guarding, KillsTheJobOfAShepherdThatWaitsForADisk) {
+TEST(Guarding, PausesTheJobOfAShepherdThatWaitsForADisk) {
   FakeJob job;
   guard_shepherd(leased_spec(), &job, job);
-  EXPECT_EQ(job.signals, "9@35100 ");
+  EXPECT_EQ(job.signals, "19@30100 ");
 }
 
-TEST(Guarding, StopsAJobBeforeKillingItIfBothLeasesHaveExpired) {
+TEST(Guarding, PausesAnExpeditedJobWhenItsShortLeaseExpires) {
   ShepherdSpec spec = leased_spec();
   AttemptLog log;
   log.lease_ms = 1000;
   spec.job.attempts = log;
   FakeJob job;
-  job.now_ms = 40'000;
   guard_shepherd(spec, &job, job);
-  EXPECT_EQ(job.signals, "19@40000 9@40000 ");
+  EXPECT_EQ(job.signals, "19@1100 ");
 }
 
 }  // namespace

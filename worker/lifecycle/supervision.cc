@@ -148,8 +148,19 @@ void Supervision::on(const Observed& input) {
   step(input);
   const Key key{input.job.id, input.job.attempt};
   if (is_completing(input.job)) site_reports_.await_epilog(key);
-  if (runs(key) && lifecycle_.find(key)->modify_index == input.job.modify_index)
-    gpu_meter_.observe(input.job);
+  if (!runs(key) || lifecycle_.find(key)->modify_index != input.job.modify_index) return;
+  gpu_meter_.observe(input.job);
+  if (input.job.spec.requeue && input.job.attempts->restored_ms != 0) note_restored_attempt();
+}
+
+void Supervision::note_restored_attempt() {
+  bool waits = false;
+  daemon_->exclusively(
+      [&] { waits = leases_.note_restore(lifecycle_.cluster_id(), clocks_->boot_ms()); });
+  if (waits)
+    daemon_->log(Severity::kWarning,
+                 "jobs that can restart stay paused for the length of one more lease, because "
+                 "they may have restarted elsewhere before the cluster was restored");
 }
 
 void Supervision::on(const Disowned& input) { step(input); }
@@ -221,15 +232,14 @@ void Supervision::preview(const Input& input) {
 
 void Supervision::on(const LeaseGranted& input) {
   gpu_meter_.note_contact();
-  const uint64_t next_epoch = host_->random_number() | 1;
   daemon_->exclusively([&] {
-    leases_.renew(input, clocks_->boot_ms(), next_epoch, can_confirm_leases());
+    if (can_renew_leases()) leases_.renew(input, clocks_->boot_ms());
     host_->share_lease(leases_.lease());
   });
   const absl::Status written = host_->write_lease(lease());
   if (!std::exchange(lease_file_failing_, !written.ok()) && !written.ok())
     daemon_->log(Severity::kError,
-                 absl::StrCat(written.message(), "; jobs with --requeue may be stopped"));
+                 absl::StrCat(written.message(), "; jobs that can restart may be paused"));
   launch_deferred();
 }
 
@@ -239,9 +249,9 @@ Lease Supervision::lease() {
   return lease;
 }
 
-// A paused job resumes when its lease is confirmed, so every order to kill must reach its shepherd
+// A paused job resumes when its lease is renewed, so every order to kill must reach its shepherd
 // first. Only a shepherd that is still starting can have missed one.
-bool Supervision::can_confirm_leases() const {
+bool Supervision::can_renew_leases() const {
   return std::none_of(unsent_.begin(), unsent_.end(), [this](const Order& order) {
     return order.control == Control::kKill && is_launching(order.key);
   });
@@ -303,9 +313,8 @@ void Supervision::launch(const Launch& launch) {
   look_at_health();
   if (give_back_after_site_failure(launch)) return;
   const JobSpec& spec = launch.job.spec;
-  const Lease lease = this->lease();
   if (health_.prevents_launch(spec.step != nullptr) ||
-      (spec.requeue && clocks_->boot_ms() >= lease.until_ms))
+      (spec.requeue && clocks_->boot_ms() >= lease().until_ms))
     return defer_or_give_back(launch);
   const Key job = spec.step != nullptr ? job_of_step(launch.job) : launch.key;
   const LocalJob* const local = lifecycle_.find(job);
@@ -324,7 +333,7 @@ void Supervision::launch(const Launch& launch) {
   const HeldResources held =
       local == nullptr ? HeldResources()
                        : HeldResources{local->cpus, local->memory_mb, &lifecycle_.lenders()};
-  const Preparation prepared = host_->prepare(launch, job, held, lease.epoch);
+  const Preparation prepared = host_->prepare(launch, job, held);
   if (spec.step != nullptr && host_->owes_epilog(job)) site_jobs_.step_began_prolog(job);
   switch (prepared.result) {
     case Preparation::Result::kReady:
@@ -505,6 +514,8 @@ void Supervision::look_at(Key key, bool dead) {
   }
   for (; track.stops < status.stops.size(); ++track.stops)
     step(Stopping{key, status.stops[track.stops]});
+  if (std::exchange(track.lease_paused_s, status.lease_paused_s) < status.lease_paused_s)
+    step(LeasePauseEnded{key, status.lease_paused_s});
   track.exited = status.exit || dead;
   if (status.exit)
     exited(key, *status.exit, status.started.has_value());

@@ -118,6 +118,7 @@ class Supervision {
     bool asked = true;     // false: certainly no shepherd has been requested
     bool started = false, exited = false;
     size_t changes = 0, stops = 0;
+    uint32_t lease_paused_s = 0;
   };
 
   void on(const StatusWritten& event);
@@ -157,7 +158,8 @@ class Supervision {
   void publish_deferred_keys();
   Lease lease();
   bool may_have_remains() const { return reconciling_ || lifecycle_.has_remains(); }
-  bool can_confirm_leases() const;
+  bool can_renew_leases() const;
+  void note_restored_attempt();
   void look_at_health();
   void report_site_events();
   void host_failed(const CodedText& why);

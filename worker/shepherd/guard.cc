@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <set>
 
 #include "worker/lifecycle/guarding.h"
 #include "worker/shepherd/lease.h"
@@ -19,6 +20,7 @@ namespace xce::worker {
 namespace {
 
 constexpr int kGiveUpRounds = 3000;  // of KILL, 10 ms each: processes stuck in the kernel
+constexpr int kForkRounds = 10;      // a process may fork just before it gets a signal
 
 // Another name than the launcher's and the shepherds', also as the command line: nobody who kills
 // these by name, kills this one with them.
@@ -57,8 +59,15 @@ class LocalShepherd final : public GuardedShepherd {
     kill(pid_, signal == Signal::kHangup ? SIGHUP : signal == Signal::kKill ? SIGKILL : SIGTERM);
   }
   void signal_job(uint32_t signal) override {
-    for (const pid_t pid : descendants(pid_))
-      signal_process(pid, static_cast<int>(signal), [&] { return descends_from(pid, pid_); });
+    std::set<pid_t> signalled;
+    for (int round = 0; round < kForkRounds; ++round) {
+      const size_t before = signalled.size();
+      for (const pid_t pid : descendants(pid_)) {
+        if (signalled.insert(pid).second)
+          signal_process(pid, static_cast<int>(signal), [&] { return descends_from(pid, pid_); });
+      }
+      if (signalled.size() == before) return;
+    }
   }
   std::optional<End> reap_shepherd() override {
     int status = 0;

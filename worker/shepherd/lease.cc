@@ -21,7 +21,7 @@ bool write_lease(const std::string& data_dir, const Lease& lease, SharedLease::N
   Record record;
   record.add("boot_id", boot_id());
   record.add("until_ms", lease.until_ms);
-  record.add("epoch", lease.epoch);
+  record.add("epoch", lease.epoch_of_0_7);
   record.add("confirmed_ms", lease.confirmed_ms);
   record.add("segment", shared.segment);
   record.add("cookie", shared.cookie);

@@ -18,29 +18,17 @@ namespace {
 
 // ---- the lease of jobs that are requeued when their host is lost
 
-TEST_F(ShepherdTest, ALeasedJobEndsWhenNobodyRenewsTheLease) {
+TEST_F(ShepherdTest, ALeasedJobPausesWithItsWholeTreeUntilTheLeaseIsRenewed) {
   spec_.job.spec.requeue = true;
-  spec_.lease_epoch = 5;
-  spec_.args = {"/bin/sleep", "60"};
-  ASSERT_TRUE(write_lease(data_, {boot_ms() + 400, 5}));
+  script("#!/bin/sh\nsetsid -w sh -c 'echo $$ > deep; until [ -e go ]; do sleep 0.05; done'\n");
+  ASSERT_TRUE(write_lease(data_, {boot_ms() + 60000}));
   launch();
-  started();
-  const StatusExit exit = ended();  // nobody told it to: the worker may be dead or stopped
-  EXPECT_EQ(exit.outcome, "LOST");
-  EXPECT_NE(exit.message.text().find("lease"), std::string::npos) << exit.message;
-}
-
-TEST_F(ShepherdTest, ALeasedJobThatIgnoresTermIsKilledWithItsWholeTree) {
-  spec_.job.spec.requeue = true;
-  script(
-      "#!/bin/sh\ntrap '' TERM\nsetsid sh -c 'trap \"\" TERM; echo $$ > deep; while :; do sleep "
-      "0.05; done' &\nwhile true; do sleep 0.05; done\n");
-  ASSERT_TRUE(write_lease(data_, {boot_ms() + 500, 0}));
-  const int64_t begin = boot_ms();
-  EXPECT_EQ(run().outcome, "LOST");
-  EXPECT_LT(boot_ms() - begin, 500 + 5000 + 5000);  // what the controllers count on: kFenceMs
-  ASSERT_GT(pid_in("deep"), 0);
-  EXPECT_EQ(start_ticks(pid_in("deep")), 0u);
+  ASSERT_TRUE(eventually([&] { return pid_in("deep") > 0; }));
+  ASSERT_TRUE(write_lease(data_, {boot_ms()}));  // no order comes: the worker may be dead
+  ASSERT_TRUE(eventually([&] { return has_stopped_process(pid_in("deep")); }));
+  std::ofstream(work_ + "/go") << "";
+  ASSERT_TRUE(write_lease(data_, {boot_ms() + 60000}));
+  EXPECT_EQ(ended().outcome, "COMPLETED");
 }
 
 TEST_F(ShepherdTest, ARenewedLeaseKeepsItsJobs) {
@@ -56,22 +44,13 @@ TEST_F(ShepherdTest, ARenewedLeaseKeepsItsJobs) {
   EXPECT_EQ(ended().outcome, "COMPLETED");
 }
 
-TEST_F(ShepherdTest, AJobDoesNotGoOnUnderALaterLease) {
-  spec_.job.spec.requeue = true;
-  spec_.lease_epoch = 1;
-  spec_.args = {"/bin/sleep", "60"};
-  ASSERT_TRUE(write_lease(data_, {boot_ms() + 60000, 1}));
-  launch();
-  started();
-  // As if the machine had slept, and the worker had woken first.
-  ASSERT_TRUE(write_lease(data_, {boot_ms() + 60000, 2}));
-  EXPECT_EQ(ended().outcome, "LOST");
-}
-
 TEST_F(ShepherdTest, WithoutALeaseALeasedJobDoesNotStart) {
   spec_.job.spec.requeue = true;
   script("#!/bin/sh\ntouch ran\n");
-  EXPECT_EQ(run().outcome, "LOST");
+  launch();
+  ASSERT_TRUE(eventually([&] { return has_stopped_process(pid_); }));
+  order("cause 4 1 n1\nkill 0");
+  EXPECT_EQ(ended().outcome, "KILLED");
   EXPECT_FALSE(status().started);
   EXPECT_FALSE(exists("ran"));
 }
@@ -124,12 +103,13 @@ TEST_F(ShepherdTest, AJobWhoseOutputOpensAfterItsLeaseNeverStarts) {
   launch();
   ASSERT_TRUE(eventually([&] { return !descendants(pid_).empty(); }));
   std::this_thread::sleep_for(std::chrono::milliseconds(200));
-  kill(descendants(pid_).front(), SIGSTOP);  // its shepherd: it would end it by itself
+  kill(descendants(pid_).front(), SIGSTOP);  // its shepherd: it would pause the job
   std::this_thread::sleep_for(std::chrono::milliseconds(200));
   const int reader = open((work_ + "/pipe").c_str(), O_RDONLY | O_NONBLOCK);
   std::this_thread::sleep_for(std::chrono::milliseconds(100));
   kill(descendants(pid_).front(), SIGCONT);
-  EXPECT_EQ(ended().outcome, "LOST");
+  order("cause 4 1 n1\nkill 0");
+  EXPECT_EQ(ended().outcome, "KILLED");
   EXPECT_FALSE(exists("ran"));
   EXPECT_FALSE(status().started);
   EXPECT_EQ(output("err"), "of the second attempt\n") << "and leaves what is there";
@@ -181,11 +161,14 @@ TEST_F(Guarded, TheWholeJobEndsWhenItsGuardIsKilled) {
   EXPECT_EQ(status().exit->outcome, "LOST");
 }
 
-TEST_F(Guarded, AShepherdThatIsStoppedBeyondTheLeaseIsKilled) {
-  spec_.kill_wait_ms = 100;
+TEST_F(Guarded, PausesTheWholeJobOfAShepherdThatIsStoppedBeyondTheLease) {
   start();
   kill(shepherd_, SIGSTOP);
   ASSERT_TRUE(write_lease(data_, {boot_ms(), 0}));
+  EXPECT_TRUE(eventually(
+      [&] { return has_stopped_process(job_) && has_stopped_process(pid_in("deep")); }));
+  order("kill 9");
+  kill(shepherd_, SIGCONT);
   EXPECT_TRUE(all_ended());
 }
 

@@ -42,9 +42,8 @@ std::unique_ptr<SharedLease> SharedLease::attach(Name name, bool writable) {
 
 SharedLease::~SharedLease() { shmdt(memory_); }
 
-// The epoch is written first and read last, so the times of a new epoch never extend the old one.
 void SharedLease::write(const Lease& lease) {
-  memory_->epoch = lease.epoch;
+  memory_->epoch = lease.epoch_of_0_7;
   memory_->until_ms = lease.until_ms;
   memory_->confirmed_ms = lease.confirmed_ms;
 }
@@ -53,7 +52,7 @@ Lease SharedLease::read() const {
   Lease lease;
   lease.confirmed_ms = memory_->confirmed_ms;
   lease.until_ms = memory_->until_ms;
-  lease.epoch = memory_->epoch;
+  lease.epoch_of_0_7 = memory_->epoch;
   return lease;
 }
 

@@ -414,6 +414,7 @@ std::string Shepherd::encoded(const Status& records) const {
   std::string bytes = records.started ? encode_started(name_, *records.started) : "";
   for (const StatusChange& change : records.changes) bytes += encode_change(name_, change);
   for (const StatusStopping& stop : records.stops) bytes += encode_stopping(name_, stop);
+  if (records.lease_paused_s != 0) bytes += encode_lease_pauses(name_, records.lease_paused_s);
   if (records.exit) bytes += encode_exit(name_, *records.exit);
   return bytes;
 }

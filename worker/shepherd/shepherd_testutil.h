@@ -36,6 +36,17 @@ inline bool eventually(const std::function<bool()>& condition, int seconds = 20)
   return condition();
 }
 
+// Whether the process or one below it is stopped. A shell that is between vfork and exec does not
+// stop itself, but waits for its stopped child.
+inline bool has_stopped_process(pid_t root) {
+  std::vector<pid_t> tree = descendants(root);
+  tree.push_back(root);
+  for (const pid_t pid : tree)
+    if (read_small_file("/proc/" + std::to_string(pid) + "/stat").find(") T ") != std::string::npos)
+      return true;
+  return false;
+}
+
 class ShepherdTest : public ::testing::Test {
  protected:
   void SetUp() override {

@@ -27,16 +27,7 @@ class StoppingTest : public ShepherdTest {
   void confirm(int64_t left_ms) {
     ASSERT_TRUE(write_lease(data_, {boot_ms() + kLongMs, 0, boot_ms() + left_ms - 1000}));
   }
-  // A shell that is between vfork and exec does not stop itself, but waits for its stopped child.
-  bool is_paused() const {
-    std::vector<pid_t> tree = descendants(pid_in("pid"));
-    tree.push_back(pid_in("pid"));
-    for (const pid_t pid : tree)
-      if (read_small_file("/proc/" + std::to_string(pid) + "/stat").find(") T ") !=
-          std::string::npos)
-        return true;
-    return false;
-  }
+  bool is_paused() const { return has_stopped_process(pid_in("pid")); }
 };
 
 TEST_F(StoppingTest, GracePeriodOutlastsTheDefault) {
@@ -55,13 +46,15 @@ TEST_F(StoppingTest, GracePeriodOutlastsTheDefault) {
   EXPECT_NE(text.find("saved\n"), std::string::npos) << text;
 }
 
-TEST_F(StoppingTest, ExpiredLeaseEndsTheGracePeriod) {
+TEST_F(StoppingTest, ExpiredLeasePausesTheGracePeriod) {
   spec_.job.spec.requeue = true;
   confirm(0);
   start_ignoring_term(600);
   order("kill 0");
   ASSERT_TRUE(eventually([&] { return exists("termed"); }));
   ASSERT_TRUE(write_lease(data_, {boot_ms(), 0}));
+  EXPECT_TRUE(eventually([&] { return is_paused(); }));
+  order("kill 9");
   EXPECT_EQ(ended().outcome, "KILLED");
 }
 

@@ -177,6 +177,7 @@ void AttemptMonitor::scan_host(const Host& host) {
   if (guarded && std::exchange(outage.guarded_ms, now_ms_) == 0)
     spdlog::warn(
         "host {} stopped responding at the same time as many other hosts; keeping its jobs", name);
+  if (guarded && silence_->answering == 0) isolated_ms_ = now_ms_;
   if (lease != short_leases_.end()) {
     if (guarded && !is_confined_to_rack(host))
       outage.lease_guarded_ms = now_ms_;
@@ -233,7 +234,9 @@ void AttemptMonitor::scan_unreachable(const Host& host, Outage& outage) {
   if (work.empty() || silent_ms < options_->host_grace_ms) return;
   if (options_->fencer != nullptr && !std::exchange(outage.fencing, true))
     options_->fencer->start({name, now_ms_});
-  if (any([&](const Job* job) { return state::is_overdue(*job, name, time_ms_); }))
+  if (any([&](const Job* job) {
+        return !state::has_lease(*job, host) && state::is_overdue(*job, name, time_ms_);
+      }))
     propose(HostAction::kOverdue, host, outage,
             "is not responding and has jobs that are past their time limits");
   if (options_->host_timeout_ms != 0 && silent_ms >= options_->host_timeout_ms &&

@@ -37,6 +37,9 @@ class AttemptMonitor {
   // Appends the operations to propose. now_ms is monotonic, and time_ms is the cluster time.
   // write_stall_ms is how long writes have been waiting without any of them finishing.
   void scan(uint64_t now_ms, int64_t time_ms, uint64_t write_stall_ms, std::vector<Op>* ops);
+  // When a scan last found a mass silence in which no host answered. No job could restart then, so
+  // giving up a paused one would only lose its work.
+  uint64_t isolated_ms() const { return isolated_ms_; }
 
  private:
   struct JobTimers {
@@ -96,6 +99,7 @@ class AttemptMonitor {
   std::map<JobId, JobTimers> jobs_;
   std::map<std::string, Outage> outages_;
   uint64_t resumed_ms_ = 0;  // after this process last stalled
+  uint64_t isolated_ms_ = 0;
   // Of the current scan:
   uint64_t now_ms_ = 0;
   int64_t time_ms_ = 0;

@@ -209,6 +209,19 @@ TEST_F(AttemptTimers, AMassSilenceSuspendsTheSiteTimeoutAndTimeLimits) {
   EXPECT_EQ(runs_for_ms(id, 200'000), 20'000u);
 }
 
+TEST_F(AttemptTimers, LeasesAreKeptWhileNoHostAnswers) {
+  start(/*requeue=*/true);
+  const auto gone = [&] { return liveness.gone(c.state.hosts(), now_ms, monitor.isolated_ms()); };
+  silence_first(20);
+  pass(60'000);
+  EXPECT_EQ(gone().size(), 0u);
+  silent = {"n1"};
+  pass(42'000);
+  EXPECT_EQ(gone().size(), 0u);
+  pass(1000);
+  EXPECT_EQ(gone(), std::vector<std::string>{"n1"});
+}
+
 TEST_F(AttemptTimers, HostsThatDiedEarlierAreNotPartOfAMassSilence) {
   options.host_timeout_ms = 30'000;
   for (int i = 5; i <= 20; ++i) silent.insert("n" + std::to_string(i));

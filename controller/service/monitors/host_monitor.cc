@@ -109,11 +109,11 @@ std::vector<Op> HostMonitor::scan(uint64_t now_ms, int64_t time_ms, uint64_t wri
     ops.emplace_back(HostLost{std::move(host)});
   }
   std::vector<std::string> gone;
-  if (is_any_unreachable) gone = liveness_.gone(state_->hosts(), now_ms);
+  if (is_any_unreachable) gone = liveness_.gone(state_->hosts(), now_ms, attempts_.isolated_ms());
   for (std::string& host : gone) {
     spdlog::warn(
-        "host {} has not responded for longer than its lease; its --requeue jobs will restart "
-        "elsewhere",
+        "host {} has not responded for longer than its lease; its jobs that can restart will "
+        "restart elsewhere",
         host);
     ops.emplace_back(HostControl{HostAction::kGiveUp, std::move(host), ""});
   }

@@ -22,12 +22,13 @@ uint64_t Liveness::last_heartbeat(const std::string& host) const {
   return std::max(since_ms_, heard == heard_ms_.end() ? 0 : heard->second);
 }
 
-std::vector<std::string> Liveness::gone(const std::map<std::string, Host>& hosts, uint64_t now_ms) {
+std::vector<std::string> Liveness::gone(const std::map<std::string, Host>& hosts, uint64_t now_ms,
+                                        uint64_t not_before_ms) {
   std::vector<std::string> out;
   for (const auto& [name, host] : hosts) {
     const uint64_t silence_ms = uint64_t{host.lease_ms} + host.lease_ms / 10 + kFenceMs;
     if (host.state != HostState::kUnreachable || host.lease_ms == 0 ||
-        now_ms - last_heard(name) < silence_ms)
+        now_ms - std::max(last_heard(name), not_before_ms) < silence_ms)
       continue;
     uint64_t& named = gone_ms_[name];
     if (named > last_heard(name) && now_ms - named < grace_ms_) continue;

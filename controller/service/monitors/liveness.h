@@ -15,9 +15,9 @@
 
 namespace xce::service {
 
-// From the end of a lease until its jobs are surely gone: the time between TERM and KILL (5 s), and
-// a margin for slow machines.
-inline constexpr uint64_t kFenceMs = 5000 + 5000;
+// From the end of a lease until its jobs have surely stopped, on a slow machine. A shepherd of
+// release 0.7 needs 5 s of this to kill its job.
+inline constexpr uint64_t kFenceMs = 10'000;
 
 class Liveness {
  public:
@@ -44,7 +44,9 @@ class Liveness {
   //
   // No lease outlasts this: it counts from before a hello was sent, and a hello is answered after a
   // barrier only, so each that an earlier primary gave began before this one's own beginning.
-  std::vector<std::string> gone(const std::map<std::string, Host>& hosts, uint64_t now_ms);
+  // Silence before `not_before_ms` does not count.
+  std::vector<std::string> gone(const std::map<std::string, Host>& hosts, uint64_t now_ms,
+                                uint64_t not_before_ms = 0);
 
   // When counting began.
   uint64_t since_ms() const { return since_ms_; }

@@ -55,6 +55,7 @@ worker::Status JobDirectory::status() const {
     if (write.started) all.started = write.started;
     all.changes.insert(all.changes.end(), write.changes.begin(), write.changes.end());
     all.stops.insert(all.stops.end(), write.stops.begin(), write.stops.end());
+    if (write.lease_paused_s != 0) all.lease_paused_s = write.lease_paused_s;
     if (write.exit) all.exit = write.exit;
   }
   return all;

@@ -46,7 +46,6 @@ class SimulatedJobHost final : public worker::JobHost {
     woken_ = true;
     Process::wake(this, /*all=*/true);
   }
-  uint64_t random_number() override { return host_->random.next(); }
   void set_cluster_id(uint64_t id) override { cluster_id_ = id; }
   std::string site_fault() override { return ""; }
   bool owes_epilog(Key job) override { return prologs_.owes_epilog(job); }
@@ -79,8 +78,7 @@ class SimulatedJobHost final : public worker::JobHost {
     return absl::OkStatus();
   }
 
-  Preparation prepare(const worker::Launch& launch, Key job, worker::HeldResources held,
-                      uint64_t lease_epoch) override;
+  Preparation prepare(const worker::Launch& launch, Key job, worker::HeldResources held) override;
   void release(Key key) override;
   void remove(Key key) override {
     if (host_->disk.write()) data_.jobs.erase(key);
@@ -190,7 +188,7 @@ class SimulatedJobHost final : public worker::JobHost {
 };
 
 Preparation SimulatedJobHost::prepare(const worker::Launch& launch, Key job,
-                                      worker::HeldResources /*held*/, uint64_t lease_epoch) {
+                                      worker::HeldResources /*held*/) {
   if (!host_->disk.write()) return {Preparation::Result::kWait};
   const std::optional<CodedText> obstacle =
       host_->gpus.obstacle_to(launch.job.allocs.front(), launch.job.spec.step != nullptr);
@@ -208,7 +206,6 @@ Preparation SimulatedJobHost::prepare(const worker::Launch& launch, Key job,
   worker::ShepherdSpec& spec = directory->spec.emplace();
   spec.job = launch.job;
   spec.host = host_->options.attrs.name;
-  spec.lease_epoch = lease_epoch;
   spec.cluster_id = cluster_id_;
   return {};
 }

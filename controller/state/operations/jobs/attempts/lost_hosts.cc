@@ -147,7 +147,9 @@ bool is_covered(const ApplyContext& context, const Host& host, const Job& job,
     case HostAction::kExpire: return job.attempts->lease_ms != 0 && host.short_lease_ms != 0;
     case HostAction::kGiveUp: return leased;
     case HostAction::kTimeOut: return !leased;
-    case HostAction::kOverdue: return is_overdue(job, host.attrs.name, context.now_ms);
+    case HostAction::kOverdue:
+      if (leased && context.tables.follows(rule::kPausingLeases)) return false;
+      return is_overdue(job, host.attrs.name, context.now_ms);
     default: return true;
   }
 }

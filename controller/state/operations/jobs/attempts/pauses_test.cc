@@ -64,6 +64,42 @@ TEST_F(Pauses, DoNotCountForTheJobOrItsSteps) {
   EXPECT_EQ(c.job(later).spec.time_limit_s, 80U);
 }
 
+class LeasePauses : public testing::Test {
+ protected:
+  LeasePauses() {
+    JobSpec spec = AttemptCluster::job_with(/*requeue=*/true);
+    spec.time_limit_s = 60;
+    id = c.start(spec, {"n1"});
+  }
+  void report_pauses(uint32_t total_s) {
+    Report item = c.report("n1", NotifyKind::kLeasePause, id);
+    item.lease_paused_s = total_s;
+    c.notify("n1", {item});
+  }
+
+  AttemptCluster c{4, kVersion08};
+  JobId id = 0;
+};
+
+TEST_F(LeasePauses, CountOnceAndOnlyForTheirAttempt) {
+  c.pass(110'000);
+  report_pauses(100);
+  report_pauses(100);
+  EXPECT_EQ(finished_pauses_s(c.job(id)), 100U);
+  EXPECT_EQ(c.job(c.start_step(id)).spec.time_limit_s, 50U);
+  c.silence("n1");
+  c.give_up(HostAction::kGiveUp, "n1");
+  EXPECT_EQ(c.job(id).attempts->earlier.at(0).suspended_ms, 100'000U);
+  EXPECT_EQ(c.job(id).attempts->lease_paused_s, 0U);
+}
+
+TEST_F(LeasePauses, AJobThatMayBePausedIsNotOverdue) {
+  c.silence("n1");
+  c.pass(3'600'000);
+  c.give_up(HostAction::kOverdue, "n1");
+  EXPECT_EQ(c.job(id).state, JobState::kRunning);
+}
+
 TEST_F(Loans, AreOnlyForAdministrators) {
   const JobId id = start();
   lend(id, alice());
