@@ -19,6 +19,7 @@
 #include "controller/state/operations/commands/submit.h"
 #include "controller/state/operations/jobs/attempts/after_end.h"
 #include "controller/state/operations/jobs/attempts/attempts.h"
+#include "controller/state/operations/jobs/attempts/failing_hosts.h"
 #include "controller/state/operations/jobs/admission/deadlines.h"
 #include "controller/state/operations/jobs/admission/former_members.h"
 #include "controller/state/operations/jobs/admission/holds.h"
@@ -82,6 +83,7 @@ Result tick(ApplyContext& context, const Command& command) {
   end_reservations(context);
   end_overdue_jobs(context);
   fence_returned_hosts(context);
+  end_launch_drains(context);
   replace_reserved_hosts(context);
   context.check_reboots = true;
   return {};

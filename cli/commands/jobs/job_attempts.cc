@@ -98,10 +98,14 @@ void add_first_failure(const Job& job, Sheet* sheet) {
   const AttemptLog& log = job.attempts;
   if (!log.first_failure.empty() && job.state != JobState::kCompleted)
     sheet->line("Failed first", explanation_of(log.first_failure));
-  if (!log.avoided.empty() && is_waiting(job.state))
-    sheet->line("Avoids", absl::StrCat(printable(log.avoided->hosts), " until ",
-                                       local_time(log.avoided->until_ms),
-                                       ", because an attempt failed there"));
+  for (const FailedLaunch& failure : log.failed_launches)
+    sheet->line("Not started", printable(failure.reason.text()));
+  if (log.avoided.empty() || !is_waiting(job.state)) return;
+  const bool has_failed = !log.earlier.empty() || !log.failed_launches.empty();
+  sheet->line("Avoids", absl::StrCat(printable(log.avoided->hosts), " until ",
+                                     local_time(log.avoided->until_ms),
+                                     has_failed ? ", because an attempt failed there"
+                                                : ", because only other users' jobs run there"));
 }
 
 void add_progress(const Job& job, int64_t now_ms, Sheet* sheet) {

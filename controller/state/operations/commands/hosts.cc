@@ -190,6 +190,8 @@ Result join_host(ApplyContext& context, const Join& join) {
   hosts.note_size(*host);
   locate_host(context, *host);
   if (!host->attrs.has_epilog) give_up_epilogs(context, *host);
+  // A new worker process does not know which failed launches to check for a repair.
+  if (host->instance != join.instance) forget_failed_launches(*host);
   host->instance = join.instance;
   host->joined_term = join.term;
   drain_if_removed(context, *host);

@@ -11,6 +11,8 @@
 #include "controller/state/operations/jobs/attempts/attempts.h"
 #include "controller/state/operations/jobs/attempts/drains.h"
 #include "controller/state/operations/jobs/attempts/epilogs.h"
+#include "controller/state/operations/jobs/attempts/failed_launches.h"
+#include "controller/state/operations/jobs/attempts/failing_hosts.h"
 #include "controller/state/operations/jobs/steps/failed_tasks.h"
 #include "controller/state/operations/jobs/attempts/gpu_faults.h"
 #include "controller/state/operations/jobs/attempts/gpu_usage.h"
@@ -121,6 +123,7 @@ void started(ApplyContext& context, Job& job, const Report& report) {
   if (context.tables.follows(rule::kOrderedTimes)) began_by(job, job.start_ms);
   ++job.starts;
   note_start(context, job);
+  note_launch(context, job);
   if (job.admin_suspend) begin_pause(context, job);
   if (!report.output_start.empty())
     edit_attempts(job, [&report](AttemptLog& log) { log.output_start = report.output_start; });
@@ -257,6 +260,15 @@ void ended(ApplyContext& context, Job& job, const Report& report) {
   job.why = why_ended(report, outcome, job.why);
 }
 
+void ended_or_moved(ApplyContext& context, Job& job, Report report) {
+  if (report.outcome == JobState::kFailed && report.why == Why::kLaunch &&
+      job.state == JobState::kStarting && job.desired != Desired::kKill) {
+    report.message = message_of(context, report);
+    if (try_another_host(context, job, &report.message)) return;
+  }
+  ended(context, job, report);
+}
+
 void apply_report(ApplyContext& context, const std::string& host, const Report& report) {
   const Job* about = context.tables.jobs.find(report.job);
   if (!about || !has_hosts(about->state) || report.attempt != about->attempt ||
@@ -267,8 +279,8 @@ void apply_report(ApplyContext& context, const std::string& host, const Report& 
   Job& job = context.tables.jobs.at(report.job);
   switch (report.kind) {
     case NotifyKind::kStart: return started(context, job, report);
-    case NotifyKind::kFinish:
-    case NotifyKind::kFail: return ended(context, job, report);
+    case NotifyKind::kFinish: return ended(context, job, report);
+    case NotifyKind::kFail: return ended_or_moved(context, job, report);
     case NotifyKind::kStop:
     case NotifyKind::kResumed: {
       const bool stopped = report.kind == NotifyKind::kStop;
@@ -290,6 +302,8 @@ void apply_report(ApplyContext& context, const std::string& host, const Report& 
 void apply_site_event(ApplyContext& context, Host& host, const Report& report) {
   if (report.site_event == SiteEvent::kGpuUsage)
     return add_gpu_usage(context, host.attrs.name, report);
+  if (report.site_event == SiteEvent::kLaunchesRepaired)
+    return clear_launch_evidence(context, host);
   if (report.site_event == SiteEvent::kNone || !context.tables.follows(rule::kSitePrograms)) return;
   if (report.site_event == SiteEvent::kEpilogEnded)
     end_epilog(context, host, report.site_job, report.attempt);

@@ -17,6 +17,7 @@
 #include "controller/state/operations/jobs/attempts/imex_channels.h"
 #include "controller/state/operations/jobs/attempts/moves.h"
 #include "controller/state/operations/jobs/admission/part_queues.h"
+#include "controller/state/operations/jobs/admission/personal_hosts.h"
 #include "controller/state/operations/jobs/admission/queue_time.h"
 #include "controller/state/operations/jobs/admission/racks.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
@@ -136,6 +137,7 @@ int place_one(ApplyContext& context, const Dispatch& item, uint64_t term) {
   if (!racks_permit(context.tables, *job, item.allocs, context.now_ms + kSlackMs))
     return E_XCE_STALE;
   if (end_if_overdue(context, item.job)) return E_XCE_STALE;
+  if (avoid_personal_hosts(context, item.job, item.allocs)) return E_XCE_STALE;
   Job& placed = take_out(context, item.job, 1);
   if (const JobId namesake = unfenced_namesake(context.tables, placed); namesake != 0) {
     await_predecessor(context, placed, namesake);

@@ -193,6 +193,12 @@ void start_charge(ApplyContext& context, const Job& job) {
   if (context.tables.follows(rule::kLedger)) meter_attempt(context.tables, job, context.now_ms);
 }
 
+void cancel_charge(ApplyContext& context, const Job& job) {
+  if (!is_metered(context.tables, job)) return;
+  context.tables.ledger.release(job.id, {}, {0});
+  start_meter(context.tables, job, context.now_ms);
+}
+
 void charge_dropped_host(ApplyContext& context, const Job& job, const Alloc& dropped) {
   Tables& tables = context.tables;
   if (!is_metered(tables, job)) {

@@ -29,6 +29,8 @@ void repair_charges(Tables& tables);
 
 // Starts to charge an attempt that has just been placed.
 void start_charge(ApplyContext& context, const Job& job);
+// The attempt pays nothing for the time that it has held its hosts so far.
+void cancel_charge(ApplyContext& context, const Job& job);
 // Charges a host that a continuing attempt gives up now. The job must still have it.
 void charge_dropped_host(ApplyContext& context, const Job& job, const Alloc& dropped);
 // Charges the attempt of a job that ends now. The job must still have its times and hosts.

@@ -1,7 +1,13 @@
 #include "controller/state/operations/jobs/attempts/drains.h"
 
+#include <set>
+#include <vector>
+
+#include "absl/strings/str_join.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
 #include "model/codes/reasons.h"
+#include "model/codes/worker.h"
+#include "model/types/host_names.h"
 
 namespace xce::state {
 namespace {
@@ -21,6 +27,19 @@ CodedText reason_of_reboot(const ApplyContext& context, const HostReboot& reboot
                                                         : code::kRebootRequestedFor(reboot.reason));
 }
 
+// Every user can read a drain's reason, so it names only the codes of the jobs' errors.
+CodedText reason_of_launch_drain(const Host& host) {
+  std::set<JobId> jobs;
+  std::set<std::string> causes, hosts;
+  for (const LaunchEvidence& each : host.launch_evidence) {
+    jobs.insert(each.job);
+    causes.insert(each.cause);
+    hosts.insert(each.started_on);
+  }
+  return code::kJobsStartOnlyElsewhere(absl::StrJoin(jobs, ", "), absl::StrJoin(causes, ", "),
+                                       fold(std::vector<std::string>(hosts.begin(), hosts.end())));
+}
+
 void derive_drain_reason(const ApplyContext& context, Host& host) {
   const HostReboot& reboot = host.reboot;
   if (reboot.issued() || (reboot.waiting() && reboot.stops_jobs())) {
@@ -29,7 +48,10 @@ void derive_drain_reason(const ApplyContext& context, Host& host) {
   }
   host.drain_reason =
       reboot.failed() ? reboot.failure : unless_empty(code::kHostFault, host.attrs.fault);
-  if (!reboot.failed() && host.attrs.fault.empty())
+  const bool has_fault = reboot.failed() || !host.attrs.fault.empty();
+  if (!has_fault && host.launch_drain_end_ms != 0)
+    host.drain_reason = bounded_reason(context.tables, reason_of_launch_drain(host));
+  if (!has_fault && host.launch_drain_end_ms == 0)
     sign_drain(context, host, 0);
   else if (host.drained_ms == 0 || !host.drained_by.empty())
     sign_drain(context, host, context.now_ms);
@@ -52,14 +74,22 @@ void drain_for_user(ApplyContext& context, Host& host, const CodedText& reason,
 void undrain(ApplyContext& context, Host& host) {
   host.drained = false;
   host.losses.clear();
+  forget_failed_launches(host);
   settle_host(context, host);
+}
+
+void forget_failed_launches(Host& host) {
+  host.last_launch_failed = false;
+  host.launch_evidence.clear();
+  host.launch_drain_end_ms = 0;
 }
 
 void settle_host(ApplyContext& context, Host& host) {
   context.touch(host);
   if (!host.drained) derive_drain_reason(context, host);
   if (host.state >= HostState::kUnreachable) return;
-  const bool stopped = host.drained || !host.attrs.fault.empty() || host.reboot->stops_jobs();
+  const bool stopped = host.drained || !host.attrs.fault.empty() || host.reboot->stops_jobs() ||
+                       host.launch_drain_end_ms != 0;
   host.state = stopped ? HostState::kDrained : HostState::kUp;
 }
 
