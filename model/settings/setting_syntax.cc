@@ -15,7 +15,6 @@ SettingSyntax syntax_of(SettingType type) {
     case Type::kText: break;
     case Type::kName: return {"NAME", "", "none", "string", ""};
     case Type::kBillingWeights: return {"LIST", "", "none", "string", ""};
-    case Type::kNames: return {"LIST", "", "", "list", ""};
     case Type::kAllowedNames: return {"LIST", "", "all", "list", "; empty: all"};
     case Type::kOptionalNames: return {"LIST", "", "none", "list", ""};
     case Type::kHostPattern: return {"LIST", "n[1-64]", "all", "hosts", "; empty: all hosts"};

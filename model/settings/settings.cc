@@ -176,7 +176,7 @@ RecordSettings settings_of(Association* record) {
           .only(SettingScope::kAccounts),
       shares,
       XCE_ROW(Association, "parent_shares", parent_shares, kYesNo).set_by("--shares parent"),
-      XCE_ROW(Association, "qos", qos, kAllowedNames),
+      XCE_ROW(Association, "qos", qos, kOptionalNames),
       XCE_ROW(Association, "default_qos", default_qos, kName).slurm("DefaultQOS"),
       XCE_ROW(Association, "queues", queues, kAllowedNames)
           .only(SettingScope::kUsers)
@@ -203,6 +203,7 @@ RecordSettings settings_of(Qos* record) {
   RecordSettings settings = {
       XCE_ROW(Qos, "description", description, kText).slurm("Description"),
       XCE_ROW(Qos, "priority", priority, kInteger).slurm("Priority"),
+      XCE_ROW(Qos, "for_everyone", for_everyone, kYesNo),
       XCE_ROW(Qos, "preempts", preempts, kOptionalNames).slurm("Preempt"),
       XCE_ROW(Qos, "min_run_time", min_run_s, kDuration).slurm("PreemptExemptTime")};
   add_quota_settings(&record->all, "all", QuotaHolder::kQos, &settings);
@@ -240,14 +241,16 @@ RecordSettings settings_of(Reservation* record) {
           XCE_RESERVATION("start", start_ms, kTime).set_by("--start"),
           XCE_RESERVATION("end", end_ms, kTime).set_by("--end"),
           XCE_RESERVATION("repeat", repeat, kRepetition),
+          XCE_RESERVATION("time_zone", time_zone, kName),
           XCE_RESERVATION("utc_offset_s", utc_offset_s, kInteger).set_by(""),
           XCE_RESERVATION("maintenance", maintenance, kSwitch),
           XCE_RESERVATION("overlap", overlap, kSwitch),
-          XCE_RESERVATION("users", users, kNames),
-          XCE_RESERVATION("queues", queues, kNames),
-          XCE_RESERVATION("accounts", accounts, kNames),
-          XCE_RESERVATION("deny_users", denied_users, kNames),
-          XCE_RESERVATION("deny_accounts", denied_accounts, kNames),
+          XCE_RESERVATION("users", users, kOptionalNames),
+          XCE_RESERVATION("queues", queues, kOptionalNames),
+          XCE_RESERVATION("accounts", accounts, kOptionalNames),
+          XCE_RESERVATION("user_and_account", user_and_account, kSwitch),
+          XCE_RESERVATION("deny_users", denied_users, kOptionalNames),
+          XCE_RESERVATION("deny_accounts", denied_accounts, kOptionalNames),
           XCE_RESERVATION("comment", comment, kText)};
 }
 

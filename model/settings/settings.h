@@ -19,7 +19,6 @@ enum class SettingType : uint8_t {
   kText,
   kName,  // of another record; may be empty
   kBillingWeights,
-  kNames,
   kAllowedNames,  // an empty list allows all
   kOptionalNames,
   kHostPattern,  // empty: all hosts

@@ -36,7 +36,14 @@ std::optional<Repetition> repetition_named(std::string_view name) {
 Timetable::Timetable(const Reservation& reservation)
     : first_{reservation.start_ms, reservation.end_ms},
       repeat_(reservation.repeat),
-      utc_offset_s_(reservation.utc_offset_s) {}
+      zone_(reservation.utc_offset_s) {
+  if (!repeats()) return;
+  if (repeat_ != Repetition::kHourly) zone_ = ZoneRule::parse(reservation.time_zone).value_or(zone_);
+  const auto local_ms = [this](int64_t utc_ms) {  // a request's times are not checked yet
+    return zone_.to_local_ms(std::clamp<int64_t>(utc_ms, 0, INT64_MAX / 2));
+  };
+  local_ = {local_ms(first_.start_ms), local_ms(first_.end_ms)};
+}
 
 int64_t Timetable::period_ms() const { return hours_in_ms(repetition_row(repeat_).period_h); }
 
@@ -44,21 +51,28 @@ int64_t Timetable::longest_gap_ms() const {
   return hours_in_ms(repetition_row(repeat_).longest_period_h) - (first_.end_ms - first_.start_ms);
 }
 
-bool Timetable::skips(int64_t start_ms) const {
-  if (!depends_on_weekday()) return false;
+bool Timetable::skips(int64_t local_start_ms) const {
+  if (repeat_ != Repetition::kWeekday && repeat_ != Repetition::kWeekend) return false;
   // The epoch was three days after a Monday.
-  const int64_t since_monday_ms = start_ms + int64_t{utc_offset_s_} * 1000 + hours_in_ms(72);
-  const bool weekend = since_monday_ms / hours_in_ms(24) % 7 >= 5;
+  const bool weekend = (local_start_ms + hours_in_ms(72)) / hours_in_ms(24) % 7 >= 5;
   return weekend != (repeat_ == Repetition::kWeekend);
 }
 
 Occurrence Timetable::next(int64_t time_ms) const {
   const int64_t step_ms = period_ms();
   if (step_ms == 0) return first_;
-  const int64_t late_ms = std::min(time_ms, INT64_MAX / 2) - first_.end_ms;
-  int64_t shift_ms = late_ms < 0 ? 0 : (late_ms / step_ms + 1) * step_ms;
-  while (skips(first_.start_ms + shift_ms)) shift_ms += step_ms;
-  return {first_.start_ms + shift_ms, first_.end_ms + shift_ms};
+  time_ms = std::clamp<int64_t>(time_ms, 0, INT64_MAX / 2);
+  // A change of the clocks can move the end of the preceding occurrence past this time.
+  const int64_t ended = (time_ms - first_.end_ms) / step_ms - (zone_.has_changes() ? 1 : 0);
+  for (int64_t shift_ms = std::max<int64_t>(ended, 0) * step_ms;; shift_ms += step_ms) {
+    if (skips(local_.start_ms + shift_ms)) continue;
+    Occurrence one = first_;
+    if (shift_ms != 0)
+      one = {zone_.to_utc_ms(local_.start_ms + shift_ms), zone_.to_utc_ms(local_.end_ms + shift_ms)};
+    // The clocks may skip its start, but not its end.
+    if (one.end_ms <= one.start_ms) one.end_ms = one.start_ms + (first_.end_ms - first_.start_ms);
+    if (one.end_ms > time_ms) return one;
+  }
 }
 
 bool Timetable::overlaps(int64_t from_ms, int64_t until_ms) const {
@@ -68,10 +82,22 @@ bool Timetable::overlaps(int64_t from_ms, int64_t until_ms) const {
 
 bool Timetable::meets(const Timetable& other, int64_t now_ms) const {
   if (!repeats() && !other.repeats()) return other.overlaps(first_.start_ms, first_.end_ms);
+  const int64_t from_ms = std::max({now_ms, first_.start_ms, other.first_.start_ms});
+  if (meets_from(other, from_ms)) return true;
+  // Each change of the clocks within a year starts another pattern.
+  for (const ZoneRule* const zone : {&zone_, &other.zone_}) {
+    if (!zone->has_changes() || !repeats() || !other.repeats()) continue;
+    const int64_t change_ms = zone->next_change_ms(from_ms);
+    if (meets_from(other, change_ms) || meets_from(other, zone->next_change_ms(change_ms)))
+      return true;
+  }
+  return false;
+}
+
+bool Timetable::meets_from(const Timetable& other, int64_t time_ms) const {
   const bool is_rarer = !repeats() || (other.repeats() && period_ms() > other.period_ms());
   const Timetable& rare = is_rarer ? *this : other;
   const Timetable& frequent = is_rarer ? other : *this;
-  int64_t time_ms = std::max({now_ms, first_.start_ms, other.first_.start_ms});
   // Their pattern recurs after at most seven whole occurrences of the rarer one.
   for (int i = 0; i < 8 && !rare.is_over(time_ms); ++i) {
     const Occurrence one = rare.next(time_ms);
@@ -120,7 +146,7 @@ Reservation updated_reservation(Reservation old, const ReservationControl& updat
   };
   const Reservation& given = update.reservation;
   if (sets(ReservationChange::start_ms) || sets(ReservationChange::end_ms) ||
-      sets(ReservationChange::repeat)) {
+      sets(ReservationChange::repeat) || sets(ReservationChange::time_zone)) {
     old = at_occurrence(std::move(old), now_ms);
   }
   const bool sets_count = sets(ReservationChange::host_count) && given.host_count != 0;

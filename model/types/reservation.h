@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/calendar/zone_rule.h"
 #include "model/types/command.h"
 
 namespace xce {
@@ -20,18 +21,14 @@ struct Occurrence {
   int64_t start_ms = 0, end_ms = 0;
 };
 
-// The times of a reservation. Occurrences are a fixed time apart, because controllers with different
-// time zone databases must agree.
+// The times of a reservation. Its occurrences start and end at the same times on its zone's clocks.
 class Timetable {
  public:
   Timetable() = default;
   explicit Timetable(const Reservation& reservation);
 
   bool repeats() const { return period_ms() != 0; }
-  bool depends_on_weekday() const {
-    return repeat_ == Repetition::kWeekday || repeat_ == Repetition::kWeekend;
-  }
-  // The shortest time between two starts, or 0.
+  // The shortest time between two starts, or 0. This and the next ignore changes of the clocks.
   int64_t period_ms() const;
   // The longest time between two occurrences of a repeating reservation.
   int64_t longest_gap_ms() const;
@@ -45,11 +42,13 @@ class Timetable {
   bool meets(const Timetable& other, int64_t now_ms) const;
 
  private:
-  bool skips(int64_t start_ms) const;
+  bool skips(int64_t local_start_ms) const;
+  // Checks enough occurrences for a whole pattern, while no clocks change.
+  bool meets_from(const Timetable& other, int64_t time_ms) const;
 
-  Occurrence first_;
+  Occurrence first_, local_;  // the first one, in UTC and on the zone's clocks
   Repetition repeat_ = Repetition::kNone;
-  int32_t utc_offset_s_ = 0;
+  ZoneRule zone_;
 };
 
 // The reservation with the times of its current or next occurrence.
@@ -74,7 +73,9 @@ bool is_reservation_member(const Terms& terms, const Candidate& job) {
   if (terms.users.empty() && terms.queues.empty() && terms.accounts.empty()) {
     return !terms.denied_users.empty() || !terms.denied_accounts.empty();
   }
-  return job.user_in(terms.users) || job.queue_in(terms.queues) || job.account_in(terms.accounts);
+  if (job.queue_in(terms.queues)) return true;
+  return terms.user_and_account ? job.user_in(terms.users) && job.account_in(terms.accounts)
+                                : job.user_in(terms.users) || job.account_in(terms.accounts);
 }
 
 // Whether the job may use what `terms` reserves. `named` is the reservation that it names, or null.

@@ -8,8 +8,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/time.h"
 #include "common/base/status_macros.h"
+#include "common/calendar/zone_files.h"
 #include "frontend/text/user_name.h"
 #include "model/text/parse.h"
 #include "model/text/words.h"
@@ -20,10 +20,15 @@
 namespace xce::slurm {
 namespace {
 
+bool has_both_lists(const Reservation& of) { return !of.users.empty() && !of.accounts.empty(); }
+
 class ReservationEditor {
  public:
   ReservationEditor(Reservation old, int64_t now_ms)
-      : made_(std::move(old)), now_ms_(now_ms), length_ms_(made_.end_ms - made_.start_ms) {}
+      : made_(std::move(old)),
+        had_both_lists_(has_both_lists(made_)),
+        now_ms_(now_ms),
+        length_ms_(made_.end_ms - made_.start_ms) {}
 
   absl::Status take(const cli::Setting& setting) {
     std::string key = setting.key;
@@ -75,9 +80,10 @@ class ReservationEditor {
           repeats ? *start_ms_ : std::max(*start_ms_, std::min(made_.start_ms, now_ms_));
     }
     made_.end_ms = end_ms_.value_or(made_.start_ms + length_ms_);
-    if ((start_ms_ || sets_repetition_) && Timetable(made_).depends_on_weekday()) {
-      made_.utc_offset_s = absl::LocalTimeZone().At(absl::FromUnixMillis(made_.start_ms)).offset;
-    }
+    if ((start_ms_ || sets_repetition_) && Timetable(made_).repeats() && made_.time_zone.empty())
+      made_.time_zone = local_zone_rule();
+    // As in Slurm, a job must match both lists. A reservation that had both keeps its rule.
+    if (!had_both_lists_ || !has_both_lists(made_)) made_.user_and_account = has_both_lists(made_);
     if (made_.all_hosts) made_.hosts.clear();
     return std::move(made_);
   }
@@ -189,6 +195,7 @@ class ReservationEditor {
   }
 
   Reservation made_;
+  const bool had_both_lists_;
   const int64_t now_ms_;
   int64_t length_ms_;
   std::optional<int64_t> start_ms_, end_ms_;

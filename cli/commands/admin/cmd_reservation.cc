@@ -8,9 +8,11 @@
 #include "cli/commands.h"
 #include "cli/commands/admin/maintenance_windows.h"
 #include "cli/commands/settings/add_settings.h"
+#include "common/calendar/zone_files.h"
 #include "frontend/review/review.h"
 #include "common/base/status_macros.h"
 #include "libxce/client/listed_reservations.h"
+#include "model/codes/rules.h"
 #include "model/types/reservation.h"
 #include "model/text/when.h"
 
@@ -30,6 +32,10 @@ absl::StatusOr<ReservationControl> given_settings(const ReservationOptions& opti
   ReservationControl control{action, {}};
   control.reservation.name = options.name;
   ASSIGN_OR_RETURN(control.mask, apply_options(options.given, settings_of(&control.reservation)));
+  std::string& zone = control.reservation.time_zone;
+  const std::optional<std::string> rule = zone_rule_of(zone);
+  if (!rule) return absl::InvalidArgumentError(code::kInvalidTimeZone(zone).text());
+  zone = *rule;
   return control;
 }
 
@@ -49,8 +55,9 @@ absl::Status read_window(const ReservationOptions& options, int64_t now_ms, Rese
     to->end_ms = to->start_ms + int64_t{duration_s} * 1000;
   }
   const bool sets_days = !options.start.empty() || has_option(options.given, "--repeat");
-  if (sets_days && Timetable(*to).depends_on_weekday())
-    to->utc_offset_s = absl::LocalTimeZone().At(absl::FromUnixMillis(to->start_ms)).offset;
+  if (sets_days && Timetable(*to).repeats() && to->time_zone.empty() &&
+      !has_option(options.given, "--time-zone"))
+    to->time_zone = local_zone_rule();
   return absl::OkStatus();
 }
 

@@ -463,7 +463,6 @@ ConfigValue setting_value(const RecordSetting& setting) {
     case Type::kText:
     case Type::kName: break;
     case Type::kBillingWeights: return billing_weights_value(setting.value<std::string>());
-    case Type::kNames:
     case Type::kAllowedNames:
     case Type::kOptionalNames: return names_value(setting.value<Names>());
     case Type::kHostPattern: return host_pattern_value(setting.value<std::string>());

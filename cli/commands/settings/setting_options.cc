@@ -216,7 +216,6 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
     case Type::kBillingWeights:
     case Type::kHostPattern:
     case Type::kHostNames: return read_checked_text(setting, text);
-    case Type::kNames:
     case Type::kAllowedNames:
     case Type::kOptionalNames:
       return store(trimmed_names(split_commas(text)), setting.value<std::vector<std::string>>());

@@ -31,7 +31,6 @@ Spellings sample_of(SettingType type) {
     case Type::kHostPattern:
     case Type::kHostNames: return {"a", R"("a")", R"("a")"};
     case Type::kBillingWeights: return {"cpu=2", R"("cpu=2")", R"("cpu=2")"};
-    case Type::kNames:
     case Type::kAllowedNames:
     case Type::kOptionalNames:
     case Type::kHostList: return {"a,b", R"(["a", "b"])", R"(["a", "b"])"};

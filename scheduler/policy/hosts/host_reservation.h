@@ -41,7 +41,7 @@ struct HostReservation {
   Reservation record;
   NameId id = 0;
   Timetable times;
-  bool maintenance = false, overlap = false;
+  bool maintenance = false, overlap = false, user_and_account = false;
   // Sorted. The accounts include the sub-accounts that they stand for.
   std::vector<NameId> users, queues, accounts, denied_users, denied_accounts;
   uint32_t seen = 0;  // retake in which it was last seen

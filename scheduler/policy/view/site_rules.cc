@@ -240,6 +240,7 @@ void SiteRules::replace_reservation(const Reservation& record,
   made->times = Timetable(record);
   made->maintenance = record.maintenance;
   made->overlap = record.overlap;
+  made->user_and_account = record.user_and_account;
   made->users = ids_of(record.users);
   made->queues = ids_of(record.queues);
   made->accounts = ids_of(record.accounts);

@@ -96,8 +96,10 @@ Result update_reservation(ApplyContext& context, const ReservationControl& updat
   if (found == context.tables.reservations.end())
     return refuse(code::kReservationNotFound(given.name));
   const Reservation& old = found->second;
-  const uint32_t known = context.tables.follows(rule::kCountedReservations)
+  const uint32_t known = context.tables.follows(rule::kReservationChangesOf08)
                              ? kAllChanges<ReservationChange>
+                         : context.tables.follows(rule::kCountedReservations)
+                             ? bit_of(ReservationChange::user_and_account) - 1
                              : bit_of(ReservationChange::host_count) - 1;
   if ((update.mask & ~known) != 0) return refuse(code::kUnknownReservationSetting());
   if (given.modify_index != 0 && given.modify_index != old.modify_index)
