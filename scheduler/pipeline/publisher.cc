@@ -4,11 +4,13 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "common/base/check.h"
+#include "scheduler/pipeline/array_reader.h"
 #include "scheduler/pipeline/job_pages.h"
 
 namespace xce::sched {
@@ -90,7 +92,29 @@ void Publisher::run() {
   }
 }
 
+// An array's indices never change, so they are valid in any retake.
+void Publisher::ask_for_indices() {
+  std::vector<JobId> arrays;
+  {
+    std::lock_guard<std::mutex> lock(shared_->mutex);
+    arrays = shared_->view.tracker().take_unasked_indices();
+  }
+  bool failed = false;
+  for (const JobId id : arrays) {
+    std::optional<ArrayIndices> indices =
+        failed || stopped() ? std::nullopt : read_array_indices(link_, id, log_);
+    failed = !indices;
+    std::lock_guard<std::mutex> lock(shared_->mutex);
+    if (failed)
+      shared_->view.tracker().ask_for_indices(id);
+    else
+      shared_->view.tracker().put_indices(id, *std::move(indices));
+  }
+  if (!arrays.empty() && !failed) replan_();
+}
+
 void Publisher::ask_for_dependencies() {
+  ask_for_indices();
   std::vector<JobId> ids;
   {
     std::lock_guard<std::mutex> lock(shared_->mutex);

@@ -53,6 +53,7 @@ class Publisher {
   bool stopped() const { return stop_; }
   void pause(int ms);
   void ask_for_dependencies();
+  void ask_for_indices();
   int ask_for(const std::vector<JobId>& ids);
   int ask_for_array(JobId array_id);
   void publish(const Decision& decision);

@@ -12,9 +12,7 @@ DependencyVerdict judge(const Dependency& dependency, const JobFate& fate) {
   const bool ended = fate.known && !fate.alive;
   switch (dependency.kind) {
     case DependencyKind::kAfter:
-      return fate.started || ended ? DependencyVerdict::kMet
-             : fate.known          ? DependencyVerdict::kWaits
-                                   : DependencyVerdict::kNever;
+      return fate.started || !fate.alive ? DependencyVerdict::kMet : DependencyVerdict::kWaits;
     case DependencyKind::kAfterCorr:
     case DependencyKind::kAfterOk:
       if (fate.alive) return DependencyVerdict::kWaits;
@@ -24,9 +22,7 @@ DependencyVerdict judge(const Dependency& dependency, const JobFate& fate) {
       if (fate.alive) return DependencyVerdict::kWaits;
       return ended && fate.state != JobState::kCompleted ? DependencyVerdict::kMet
                                                          : DependencyVerdict::kNever;
-    case DependencyKind::kAfterAny:
-      if (fate.alive) return DependencyVerdict::kWaits;
-      return ended ? DependencyVerdict::kMet : DependencyVerdict::kNever;
+    case DependencyKind::kAfterAny:  // a job that is no longer known has ended too
     case DependencyKind::kSingleton:
       return fate.alive ? DependencyVerdict::kWaits : DependencyVerdict::kMet;
   }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -49,6 +50,8 @@ struct ArrayFate {
   uint32_t alive = 0, unstarted = 0;      // tasks; those that never started are alive, too
   JobState worst = JobState::kCompleted;  // the end of a task that did not complete
   int64_t start_ms = 0, end_ms = 0;       // the latest that were heard of
+  std::optional<JobFate> followed;        // by which its followers were last judged
+  bool has_no_indices = false;            // the ID is not an array's, or its tasks are not known
   bool own_id = false;                    // Job::own_array_id
   bool asked = false;                     // since when no end has been forgotten
   bool whole = false;  // also what ended before this scheduler came is in `worst`
@@ -59,7 +62,7 @@ JobFate fate_of_array(JobId id, const ArrayFate& array);
 // records of the tasks share it.
 class Waits {
  public:
-  // `partners`: arrays for whose tasks those at the same places wait, one by one. any: one of the
+  // `partners`: arrays for whose tasks those with the same indices wait, one by one. any: one of the
   // dependencies is enough.
   Waits(uint64_t number, std::vector<Dependency> dependencies, std::vector<JobId> partners,
         bool any);

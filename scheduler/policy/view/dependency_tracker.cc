@@ -41,8 +41,11 @@ JobFate DependencyTracker::fate_of_task(JobId id) const {
 // Of the array, if it is the id of one.
 JobFate DependencyTracker::fate_of(JobId id) const {
   JobFate fate = fate_of_task(first_task(id));
-  if (fate.array_id != id) return fate;
   auto array = arrays_.find(id);
+  // The history may have lost the first task of an array that has not ended.
+  if (!fate.known && !fate.unasked && array != arrays_.end() && array->second.alive > 0)
+    return fate_of_array(id, array->second);
+  if (fate.array_id != id) return fate;
   if (array != arrays_.end() && array->second.whole) return fate_of_array(id, array->second);
   fate.unasked = true;
   return fate;
@@ -86,6 +89,7 @@ void DependencyTracker::set_history(History history) {
   ended_.set_frozen(true);  // nothing refers to the entries yet
   for (const auto& [id, entry] : history.ended) ended_.put(id, entry.tasks, entry.fate, 0);
   arrays_ = std::move(history.arrays);
+  indices_ = std::move(history.indices);
 }
 
 void DependencyTracker::wait_for(JobRecord* record, std::vector<Dependency> dependencies,
@@ -99,6 +103,7 @@ void DependencyTracker::wait_for(JobRecord* record, std::vector<Dependency> depe
       std::make_shared<Waits>(++last_waits_, std::move(dependencies), std::move(partners), any);
   record->waits->records.insert(record->id);
   ended_.follow(record->waits.get());
+  for (const JobId array_id : record->waits->partners()) arrays_[array_id].followed.reset();
   for (uint32_t place = 0; place < record->waits->dependencies().size(); ++place) {
     ++steps_;
     const Dependency& dependency = record->waits->dependencies()[place];
@@ -144,6 +149,7 @@ void DependencyTracker::fates_changed(JobId first, JobId end) {
 // Those who wait for this job, or for the array with this ID, are judged anew if that
 // can matter to them.
 void DependencyTracker::fate_changed(JobId id) {
+  judge_followers_if_changed(id);
   auto it = ended_.targets().find(id);
   if (it == ended_.targets().end()) return;
   ++steps_;
@@ -177,7 +183,8 @@ int64_t DependencyTracker::due_ms(const JobRecord& record) const {
   return record.waits->any() ? first_ms : last_ms;
 }
 
-// ---- tasks that wait for those at the same places in other arrays
+// ---- tasks that wait for those with the same indices in other arrays. As in Slurm, a task that has
+// no such partner waits for the success of the whole array.
 
 void DependencyTracker::follow_partners(JobRecord* record) {
   if (!record->waits || record->waits->partners().empty()) return;
@@ -187,16 +194,51 @@ void DependencyTracker::follow_partners(JobRecord* record) {
   split_by_partners(record->id, record->end());
 }
 
+const ArrayIndices* DependencyTracker::indices_of(JobId array_id) const {
+  static const auto* const none = new ArrayIndices;
+  if (const auto known = indices_.find(array_id); known != indices_.end()) return known->second.get();
+  const auto array = arrays_.find(array_id);
+  return array != arrays_.end() && array->second.has_no_indices ? none : nullptr;
+}
+
+// Nothing until the indices of both arrays are known.
+std::optional<Pairing> DependencyTracker::pairing(const JobRecord& record, JobId task,
+                                                  JobId array_id) const {
+  if (record.array_id == 0) return Pairing();
+  const ArrayIndices *const own = indices_of(record.array_id), *const other = indices_of(array_id);
+  if (own == nullptr || other == nullptr) return std::nullopt;
+  return own->pair_with(*other, task);
+}
+
+std::vector<JobId> DependencyTracker::take_unasked_indices() {
+  if (retaking_) return {};
+  const absl::btree_set<JobId> arrays = std::exchange(unasked_indices_, {});
+  return {arrays.begin(), arrays.end()};
+}
+
+void DependencyTracker::put_indices(JobId array_id, ArrayIndices indices) {
+  unasked_indices_.erase(array_id);
+  arrays_[array_id].has_no_indices = indices.empty();
+  if (!indices.empty()) indices_[array_id] = std::make_shared<const ArrayIndices>(std::move(indices));
+  judge_followers(array_id);
+  JobId end = array_id;  // of the array's own tasks, which may be followers
+  for (auto it = jobs_.lower_bound(array_id); it != jobs_.end() && it->second.array_id == array_id; ++it)
+    end = it->second.end();
+  split_by_partners(array_id, end);
+}
+
 // How the partners of one of the record's tasks stand: met, or the one that decides.
 DependencyVerdict DependencyTracker::correspond(const JobRecord& record, JobId task,
                                                 Dependency* which, JobFate* fate) const {
   DependencyVerdict verdict = DependencyVerdict::kMet;
   if (!record.waits) return verdict;
   for (const JobId array_id : record.waits->partners()) {
-    const JobId id = first_task(array_id) + (record.array_id == 0 ? 0 : task - first_task(record.array_id));
-    JobFate of = fate_of_task(id);
-    if (of.known && id != array_id && of.array_id != array_id) of = JobFate{};  // it is shorter
-    const Dependency partner{DependencyKind::kAfterCorr, id};
+    const std::optional<Pairing> paired = pairing(record, task, array_id);
+    const bool has_partner = paired && paired->partner != 0;
+    const Dependency partner = has_partner ? Dependency{DependencyKind::kAfterCorr, paired->partner}
+                                           : Dependency{DependencyKind::kAfterOk, array_id};
+    JobFate of = has_partner ? fate_of_task(partner.job) : fate_of(array_id);
+    of.unasked = of.unasked || !paired;
     const DependencyVerdict judged = judge(partner, of);
     if (judged == DependencyVerdict::kMet || verdict == DependencyVerdict::kNever) continue;
     if (verdict != DependencyVerdict::kMet && judged != DependencyVerdict::kNever) continue;
@@ -207,18 +249,63 @@ DependencyVerdict DependencyTracker::correspond(const JobRecord& record, JobId t
   return verdict;
 }
 
+void DependencyTracker::judge_followers(JobId array_id) {
+  const auto array = ended_.followers().find(array_id);
+  if (array == ended_.followers().end()) return;
+  for (const auto& [number, waits] : array->second)
+    split_by_partners(*waits->records.begin(), jobs_.at(*waits->records.rbegin()).end());
+}
+
+// For the tasks that wait for the array, or the job, as a whole.
+void DependencyTracker::judge_followers_if_changed(JobId array_id) {
+  if (ended_.followers().count(array_id) == 0) return;
+  const JobFate fate = fate_of(array_id);
+  if (std::exchange(arrays_[array_id].followed, fate) == fate) return;
+  judge_followers(array_id);
+}
+
 // Something has happened to these jobs: tasks that wait for them are judged anew.
 void DependencyTracker::partners_changed(JobId first, JobId end) {
   const EndedJobs::Followers& followers = ended_.followers();
-  auto array = followers.upper_bound(first);
-  if (array == followers.begin()) return;
-  --array;  // arrays do not overlap
+  for (auto it = followers.lower_bound(first); it != followers.end() && it->first < end; ++it)
+    judge_followers_if_changed(it->first);
+  auto indices = indices_.upper_bound(first);
+  if (indices == indices_.begin()) return;
+  --indices;  // arrays do not overlap
+  const auto array = followers.find(indices->first);
+  if (array == followers.end()) return;
   for (const auto& [number, waits] : array->second) {
-    const JobRecord& one = jobs_.at(*waits->records.begin());
-    const JobId own = one.array_id == 0 ? one.id : first_task(one.array_id);
-    const JobId partner = std::min(first, first_task(array->first));
-    split_by_partners(own + (first - partner), own + (end - partner));
+    const ArrayIndices* const own = indices_of(jobs_.at(*waits->records.begin()).array_id);
+    for (JobId id = first; own != nullptr && id < end;) {
+      const Pairing paired = indices->second->pair_with(*own, id);
+      const JobId tasks = std::min(paired.tasks, end - id);
+      if (paired.partner != 0)
+        split_by_partners(paired.partner, paired.partner + (tasks - 1) * paired.stride + 1);
+      id += tasks;
+    }
   }
+}
+
+// Returns the end, at most `end`, of the tasks whose partners in that array stand as that of the
+// task `first` does. Notes what must be asked for to judge them.
+JobId DependencyTracker::follow_stretch(const JobRecord& record, JobId first, JobId end,
+                                        JobId array_id) {
+  const std::optional<Pairing> paired = pairing(record, first, array_id);
+  if (!paired) {
+    for (const JobId id : {record.array_id, array_id})
+      if (indices_of(id) == nullptr) unasked_indices_.insert(id);
+    return end;
+  }
+  JobId tasks = std::min(paired->tasks, end - first);
+  const JobId id = paired->partner, stride = paired->stride;
+  if (id == 0) {
+    if (fate_of(array_id).unasked) unasked_.insert(array_id);
+    return first + tasks;
+  }
+  const JobId edge = ended_.next_edge(id, next_edge(jobs_, id, id + tasks * stride));
+  tasks = (edge - id + stride - 1) / stride;
+  for (JobId i = 0; i < tasks && !knows(id); ++i) unasked_.insert(id + i * stride);
+  return first + tasks;
 }
 
 // Of these ids, those whose partners stand differently than the rest of their record's become
@@ -233,15 +320,11 @@ void DependencyTracker::split_by_partners(JobId first, JobId end) {
     JobId next = std::min(end, record.end());
     if (record.waits && !record.waits->partners().empty()) {
       ++steps_;
-      for (const JobId array_id : record.waits->partners()) {
-        const JobId id = first_task(array_id) + (record.array_id == 0 ? 0 : first - first_task(record.array_id));
-        next = first + (ended_.next_edge(id, next_edge(jobs_, id, id + (next - first))) - id);
-      }
+      for (const JobId array_id : record.waits->partners())
+        next = follow_stretch(record, first, next, array_id);
       Dependency which;
       JobFate fate;
       const Partners stand{correspond(record, first, &which, &fate), fate.known};
-      if (stand.verdict == DependencyVerdict::kUnasked)
-        for (JobId i = 0; i < next - first; ++i) unasked_.insert(which.job + i);
       if (stand != record.partners) {
         listener_.split_at(first);
         listener_.split_at(next);
@@ -259,8 +342,10 @@ std::vector<JobId> DependencyTracker::take_unasked() {
   if (retaking_) return ids;
   for (const JobId id : unasked_) {
     auto target = ended_.targets().find(id);
-    const bool waited_for = target != ended_.targets().end() && target->second.fate.unasked;
     const auto& followers = ended_.followers();
+    const bool waited_for = target != ended_.targets().end()
+                                ? target->second.fate.unasked
+                                : followers.count(id) != 0 && fate_of(id).unasked;
     const bool followed = followers.upper_bound(id) != followers.begin() && !knows(id);
     if (!waited_for && !followed) continue;
     ids.push_back(id);
@@ -292,6 +377,7 @@ void DependencyTracker::sweep_arrays() {
   for (auto it = arrays_.begin(); it != arrays_.end();) {
     const bool over = it->second.alive == 0 && ended_.targets().count(it->first) == 0 &&
  ended_.followers().count(it->first) == 0;
+    if (over) indices_.erase(it->first);
     it = over ? arrays_.erase(it) : std::next(it);
   }
   sweep_at_ = std::max<size_t>(2 * arrays_.size(), 4096);

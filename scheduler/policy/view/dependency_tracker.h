@@ -5,9 +5,12 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/container/btree_set.h"
+#include "scheduler/policy/view/array_indices.h"
 #include "scheduler/policy/view/dependencies.h"
 #include "scheduler/policy/view/job_record.h"
 
@@ -61,14 +64,20 @@ class DependencyTracker {
   std::vector<JobId> take_unasked();
   void set_array_told(JobId array_id);
   void ask_again(const std::vector<JobId>& ids) { unasked_.insert(ids.begin(), ids.end()); }
-  bool has_unasked() const { return !retaking_ && !unasked_.empty(); }
+  // The same for the indices of the arrays whose tasks are paired. Each needs put_indices(), with
+  // empty ones if there is no such array, or ask_for_indices() if the request failed.
+  std::vector<JobId> take_unasked_indices();
+  void put_indices(JobId array_id, ArrayIndices indices);
+  void ask_for_indices(JobId array_id) { unasked_indices_.insert(array_id); }
+  bool has_unasked() const { return !retaking_ && !(unasked_.empty() && unasked_indices_.empty()); }
 
   // What is known of ended jobs and of arrays, for a copy of the view.
   struct History {
     std::map<JobId, EndedJobs::Entry> ended;
     std::map<JobId, ArrayFate> arrays;
+    std::map<JobId, std::shared_ptr<const ArrayIndices>> indices;
   };
-  History history() const { return {ended_.entries(), arrays_}; }
+  History history() const { return {ended_.entries(), arrays_, indices_}; }
   void set_history(History history);
 
   bool is_blocked(const JobRecord& record) const;
@@ -89,6 +98,11 @@ class DependencyTracker {
   void judge_again(Waits* waits, uint32_t place, const JobFate& fate);
   DependencyVerdict correspond(const JobRecord& record, JobId task, Dependency* which,
                                JobFate* fate) const;
+  const ArrayIndices* indices_of(JobId array_id) const;  // null: not asked for yet
+  std::optional<Pairing> pairing(const JobRecord& record, JobId task, JobId array_id) const;
+  JobId follow_stretch(const JobRecord& record, JobId first, JobId end, JobId array_id);
+  void judge_followers(JobId array_id);
+  void judge_followers_if_changed(JobId array_id);
   void partners_changed(JobId first, JobId end);
   void split_by_partners(JobId first, JobId end);
   void ask_for_ends_again(JobId array_id);
@@ -98,7 +112,8 @@ class DependencyTracker {
   Listener& listener_;
   EndedJobs ended_;
   std::map<JobId, ArrayFate> arrays_;
-  absl::btree_set<JobId> unasked_;
+  std::map<JobId, std::shared_ptr<const ArrayIndices>> indices_;  // of some of arrays_; not empty
+  absl::btree_set<JobId> unasked_, unasked_indices_;
   size_t sweep_at_ = 4096;   // arrays
   uint64_t last_waits_ = 0;  // number
   uint64_t steps_ = 0;

@@ -3,6 +3,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <map>
+#include <numeric>
+#include <utility>
+#include <vector>
+
 #include "scheduler/policy/explain/estimate.h"
 #include "scheduler/policy/policy_testutil.h"
 
@@ -13,8 +18,68 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 using testing::SizeIs;
 
-TEST(AfterCorr, EachTaskWaitsForTheOneAtItsPlace) {
-  Story s;
+// Gives its arrays indices, by default from 0 on, and answers the questions about them.
+struct ArrayStory : Story {
+  Job& array(JobId first, const std::vector<uint32_t>& indices) {
+    Job& record = Story::array(first, static_cast<uint32_t>(indices.size()));
+    record.indices = TaskIndices(indices);
+    record.array_index = indices[0];
+    ArrayIndices::add_record(record, &runs[first]);
+    return record;
+  }
+  Job& array(JobId first, uint32_t tasks) {
+    std::vector<uint32_t> indices(tasks);
+    std::iota(indices.begin(), indices.end(), 0);
+    return array(first, indices);
+  }
+  using Story::tell;
+  void tell() {
+    Story::tell();
+    for (const JobId id : view.tracker().take_unasked_indices())
+      view.tracker().put_indices(id, ArrayIndices(runs[id]));
+  }
+
+  std::map<JobId, ArrayIndices::Runs> runs;
+};
+
+TEST(AfterCorr, PairsTasksByIndex) {
+  ArrayStory s;
+  s.host("h1", 6);
+  s.array(1, {1, 2, 3, 4, 5, 6});
+  s.array(11, {2, 4, 6}).spec.dependencies = {{DependencyKind::kAfterCorr, 1}};
+  s.array(21, {5, 1}).spec.dependencies = {{DependencyKind::kAfterCorr, 1}};
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(1, 2, 3, 4, 5, 6));
+  const std::vector<std::pair<JobId, std::vector<JobId>>> ends_and_starts = {
+      {3, {}}, {4, {12}}, {1, {22}}, {6, {13}}, {5, {21}}, {2, {11}}};
+  for (const auto& [ended, started] : ends_and_starts) {
+    s.end(ended);
+    EXPECT_EQ(s.round(), started) << ended;
+  }
+}
+
+TEST(AfterCorr, WithoutAPartnerAJobWaitsForTheWholeArray) {
+  ArrayStory s;
+  s.host("h1", 8);
+  s.array(1, {1, 2});
+  s.job(3);
+  s.array(11, {2, 3}).spec.dependencies = {{DependencyKind::kAfterCorr, 1}};
+  s.job(21).spec.dependencies = {{DependencyKind::kAfterCorr, 1}};
+  s.array(31, 2).spec.dependencies = {{DependencyKind::kAfterCorr, 3}};
+  s.tell();
+  EXPECT_THAT(s.view.tracker().take_unasked(), ElementsAre(1));
+  s.view.tracker().set_array_told(1);
+  EXPECT_THAT(s.round(), ElementsAre(1, 2, 3));
+  s.end(2);
+  EXPECT_THAT(s.round(), ElementsAre(11));
+  s.end(1);
+  EXPECT_THAT(s.round(), ElementsAre(12, 21));
+  s.end(3);
+  EXPECT_THAT(s.round(), ElementsAre(31, 32));
+}
+
+TEST(AfterCorr, EachTaskWaitsForItsPartner) {
+  ArrayStory s;
   s.host("h1", 3);
   s.array(1, 3);
   s.array(4, 3).spec.dependencies = {{DependencyKind::kAfterCorr, 1}};
@@ -33,8 +98,9 @@ TEST(AfterCorr, EachTaskWaitsForTheOneAtItsPlace) {
 }
 
 TEST(AfterCorr, ThoseThatEndedLongAgoAreAskedFor) {
-  Story s;
+  ArrayStory s;
   s.host("h1", 8);
+  s.runs[1] = {{1, {2, 0, 1}}};
   s.array(11, 2).spec.dependencies = {{DependencyKind::kAfterCorr, 1}};
   s.tell();
   EXPECT_THAT(s.round(), IsEmpty());
@@ -50,7 +116,7 @@ TEST(AfterCorr, ThoseThatEndedLongAgoAreAskedFor) {
 }
 
 TEST(AfterCorr, AReasonIsForTheTasksThatItIsTrueOf) {
-  Story s;
+  ArrayStory s;
   s.array(1, 2);
   s.array(3, 2).spec.dependencies = {{DependencyKind::kAfterCorr, 1}};
   s.tell();
@@ -67,7 +133,7 @@ TEST(AfterCorr, AReasonIsForTheTasksThatItIsTrueOf) {
 
 TEST(AfterCorr, AHundredThousandTasksAreOneRecordUntilTheyDiffer) {
   constexpr uint32_t kMany = 100'000;
-  Story s;
+  ArrayStory s;
   s.host("h1", 10);
   s.array(1, kMany);
   s.array(kMany + 1, kMany).spec.dependencies = {{DependencyKind::kAfterCorr, 1}};

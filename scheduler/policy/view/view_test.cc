@@ -174,7 +174,8 @@ TEST(Dependencies, AnUnknownJobIsAskedForOnce) {
   Story s;
   s.host("h1", 4);
   s.job(2).spec.dependencies = {{DependencyKind::kAfterOk, 1}};
-  s.job(4).spec.dependencies = {{DependencyKind::kAfterAny, 3}};
+  s.job(4).spec.dependencies = {{DependencyKind::kAfterOk, 3}};
+  s.job(5).spec.dependencies = {{DependencyKind::kAfterAny, 3}};
   s.tell();
   EXPECT_THAT(s.view.tracker().take_unasked(), ElementsAre(1, 3));
   EXPECT_THAT(s.view.tracker().take_unasked(), IsEmpty());
@@ -185,7 +186,7 @@ TEST(Dependencies, AnUnknownJobIsAskedForOnce) {
   s.view.put_job(found);
   s.view.set_unknown(3);
   EXPECT_EQ(s.reason(4), "dependency can never be met: job 3 is not known");
-  EXPECT_THAT(s.round(), ElementsAre(2));
+  EXPECT_THAT(s.round(), ElementsAre(2, 5));
 }
 
 TEST(Dependencies, SingletonsRunOneAfterTheOther) {
