@@ -79,6 +79,25 @@ TEST_F(RestoredAttempts, TheNextAttemptSkipsTheNumbersOfTheLostCluster) {
   EXPECT_EQ(job(id).state, JobState::kPending) << "this attempt was not restored";
 }
 
+TEST_F(RestoredAttempts, AFinishedOneKeepsItsNumberThroughEachRestore) {
+  upgrade_to(kVersion08);
+  const JobId id = start(a_job(), {"n1"});
+  end(id, JobState::kCompleted);
+  restore_after(kHourMs);
+  restore_after(kHourMs);
+  EXPECT_EQ(job(id).attempt, 1U);
+  ASSERT_EQ(order(alice(), JobAction::kRequeue, id), 0);
+  Command command;
+  command.who = alice();
+  command.op = a_job();
+  command.origin_job = id;
+  command.origin_attempt = 2;
+  EXPECT_EQ(apply({command}).results[0].status, E_XCE_STALE) << "the lost cluster has started it";
+  start_again(id, {"n1"});
+  EXPECT_EQ(job(id).attempts->earlier.back().number, 1U);
+  EXPECT_EQ(job(id).attempt, 2 * kRestoreAttempts + 2);
+}
+
 TEST_F(RestoredAttempts, TheRetryOfOneThatEndedBeforeTheRestoreIsHeld) {
   const JobId id = start_with_retry();
   const int64_t backup_ms = time_ms;

@@ -431,16 +431,16 @@ TEST_F(PlannerTest, StartsWhatItsLimitCoversAndGivesUpAllBeforeTheMoneyRunsOut) 
   EXPECT_EQ(round().size(), 2U);
   limited.status.hosts = 2;
   limited.status.counted_ms = now_ms;
-  limited.status.month_cost_micros = 1'240'000'000;
+  limited.status.month_cost_micros = 1'190'000'000;
   EXPECT_EQ(plan(), "");
   EXPECT_EQ(coded_reason(3).code(), "waiting_for_pool_limit");
   for (const char* const name : {"a-1", "a-2"})
     edit(name, [](Host& host, Instance&) { host.running_jobs = 1; });
   ++limited.status.month_cost_micros;
   EXPECT_EQ(plan(), "exhaust ");
-  EXPECT_EQ(exhausted_with_grace_s, 5U);
+  EXPECT_EQ(exhausted_with_grace_s, 30U);
   EXPECT_EQ(plan(), "");
-  limited.status.month_cost_micros += 10'000'000;
+  limited.status.month_cost_micros += 60'000'000;
   EXPECT_EQ(plan(), "exhaust ");
   EXPECT_EQ(exhausted_with_grace_s, 0U);
 }
@@ -484,7 +484,7 @@ TEST_F(PlannerTest, StopsIdleHostsFirstAndReservesAGracePeriodOnlyForItsOwnHost)
   limited.status.month_cost_micros = 2'000'000'000;
   EXPECT_EQ(plan(), "stop a-3");
   remove("a-3");
-  limited.status.month_cost_micros = 2'444'000'000;  // (300 + 125) + (5 + 125) are left, and 1
+  limited.status.month_cost_micros = 2'419'000'000;  // (300 + 125) + (30 + 125) are left, and 1
   EXPECT_EQ(plan(), "");
   limited.status.month_cost_micros += 2'000'000;
   EXPECT_EQ(plan(), "exhaust ");

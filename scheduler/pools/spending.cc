@@ -3,11 +3,10 @@
 #include <algorithm>
 
 #include "model/configuration/pool_spending.h"
+#include "model/types/grace.h"
 
 namespace xce::sched {
 namespace {
-
-constexpr uint32_t kWorkersGraceS = 5;  // their default
 
 // Of the hosts' longest grace periods, so that one job cannot make the pool reserve its own for all.
 uint32_t mean_grace_s(const View& view, const Pool& pool, const std::vector<const Host*>& hosts) {
@@ -18,7 +17,8 @@ uint32_t mean_grace_s(const View& view, const Pool& pool, const std::vector<cons
     uint32_t longest_s = 0;
     for (const auto& [id, hold] : slot->second.holds)
       if (hold.job != nullptr)
-        longest_s = std::max({longest_s, hold.job->key.grace_s, kWorkersGraceS});
+        longest_s = std::max(longest_s,
+                             hold.job->key.grace_s != 0 ? hold.job->key.grace_s : kDefaultGraceS);
     sum_s += std::min(longest_s, pool.join_timeout_s / 2);
   }
   return static_cast<uint32_t>(std::max<uint64_t>((sum_s + hosts.size() - 1) / hosts.size(), 1));

@@ -24,6 +24,7 @@
 #include "frontend/text/saved_queue.h"
 #include "model/review/pool_hosts.h"
 #include "model/types/array_spec.h"
+#include "model/types/grace.h"
 #include "model/types/host_names.h"
 #include "slurm/commands/assoc_mgr.h"
 #include "slurm/display/array_ids.h"
@@ -313,7 +314,7 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
   line("JobRequeue", common_value(queues, &Queue::requeue) ? "1" : "0");
   line("KillOnBadExit", common_value(queues, &Queue::kill_on_bad_exit) ? "1" : "0");
   const uint32_t grace_s = common_value(queues, &Queue::grace_s);
-  line("KillWait", absl::StrCat(grace_s == 0 ? 5 : grace_s, " sec"));
+  line("KillWait", absl::StrCat(grace_s == 0 ? kDefaultGraceS : grace_s, " sec"));
   line("MaxArraySize", absl::StrCat(kMaxArrayTasks + 1));
   ASSIGN_OR_RETURN(const uint64_t max_jobs, read_max_job_count(session));
   line("MaxJobCount", absl::StrCat(max_jobs));

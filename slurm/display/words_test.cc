@@ -35,6 +35,17 @@ TEST(Words, AWaitForAPredecessorIsNotAUsersHold) {
   EXPECT_EQ(reason_word(job), "JobHeldUser");
 }
 
+TEST(SlurmWords, AJobThatIsBeingStoppedAtItsTimeLimitHasThatReason) {
+  Job job;
+  job.state = JobState::kRunning;
+  job.desired = Desired::kKill;
+  AttemptLog log;
+  log.stop = StopCause::kTimeLimit;
+  job.attempts = log;
+  EXPECT_STREQ(state_word(job), "COMPLETING");
+  EXPECT_EQ(reason_word(job), "TimeLimit");
+}
+
 TEST(SlurmWords, ReasonsAboutTheQueueAreNamedByCode) {
   const auto word = [](Why why, const CodedText& reason) {
     Job job;

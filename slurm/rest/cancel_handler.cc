@@ -95,7 +95,7 @@ absl::StatusOr<json::Error> cancel_named(Call& call, const Cancellation& asked,
   if (asked.only_task) targets[0].array = false;
   // These requests take one write per task, and a repetition may find other tasks.
   bool key_is_per_job = targets.size() > 1;
-  if (targets[0].array && asked.only_signals) {  // it would end the tasks that have not started
+  if (targets[0].array && asked.only_signals) {  // only tasks that have started can get it
     const cli::Resolved array = std::exchange(targets, {})[0];
     std::vector<NamedPart> no_parts;
     RETURN_IF_ERROR(

@@ -503,7 +503,7 @@ const std::vector<SubmitOption>& option_table() {
        "if the job runs out of memory, retry it with PERCENT more memory"},
       {"--grace", "TIME", kOwn, recovery(RecoveryOption::kGrace),
        "time between SIGTERM and SIGKILL when the job is stopped (default: the queue's setting, or "
-       "5 s)"},
+       "30 s)"},
       {"--progress-timeout", "TIME", kOwn, recovery(RecoveryOption::kProgressTimeout),
        "restart the job if this much time passes without a call to 'xce checkpoint' or 'xce "
        "progress'"},

@@ -43,6 +43,7 @@ StateWords words_of(const Job& job) {
 // Of jobs that ended before XCE 0.3, which tell no reason.
 Why why_of(const Job& job) {
   if (is_completing(job)) return job.attempts->outcome_why;
+  if (has_hosts(job.state) && job.attempts->stop == StopCause::kTimeLimit) return Why::kTimeLimit;
   if (is_ended(job.state) && has_failed_prolog(job)) return Why::kNone;
   if (job.why != Why::kNone) return job.why;
   if (job.reason.is(code::kWaitingForPredecessor)) return Why::kDependency;

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <optional>
 #include <set>
 
@@ -160,7 +161,9 @@ bool applies_to(const JobControl& control, const Job& job) {
     case JobAction::kSuspend:
     case JobAction::kResume: return !is_waiting(job.state) && job.desired != Desired::kKill;
     case JobAction::kRequeue: return !is_waiting(job.state);
-    case JobAction::kKill: return !is_waiting(job.state) || control.signal_to == SignalTo::kAll;
+    case JobAction::kKill: 
+      return !is_waiting(job.state) ||
+             (control.signal_to == SignalTo::kAll && (control.signal == 0 || control.signal == SIGKILL));
     default: return true;
   }
 }
@@ -425,8 +428,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
 
 void add_signal_options(CLI::App* app, JobControl& control) {
   add_parsed(app, "-s,--signal", &control.signal, parse_signal,
-             "send this signal, such as USR1 or 10, instead of killing the job; without --script or "
-             "--steps, pending jobs are still killed",
+             "send this signal, such as USR1 or 10, instead of killing the job",
              "SIGNAL");
   CLI::Option* const script = app->add_flag_callback(
       "--script", [&control] { control.signal_to = SignalTo::kScript; },

@@ -17,6 +17,7 @@
 #include "model/codes/scheduler.h"
 #include "model/fit/containers.h"
 #include "model/types/gpu_fractions.h"
+#include "model/types/grace.h"
 #include "scheduler/policy/explain/limit_reason.h"
 #include "scheduler/policy/explain/pool_reason.h"
 #include "scheduler/policy/explain/queue_choice.h"
@@ -331,7 +332,7 @@ class QueueFront {
 
 // "; next in line, starts by 10:32 UTC at the latest", or "" if the promise has no time.
 std::string latest_start_words(const View& view, const ClassKey& key, int64_t promised_ms) {
-  constexpr int64_t kDefaultGraceMs = 5000;  // which the ends of holds do not include
+  constexpr int64_t kDefaultGraceMs = int64_t{kDefaultGraceS} * 1000;  // which holds omit
   const HostReservation* const named = view.reservation(key);
   if (promised_ms == 0 || (named != nullptr && !named->times.is_active(promised_ms))) return "";
   return absl::StrCat("; next in line, starts by ",

@@ -99,7 +99,7 @@ TEST(Reasons, TheFirstInLineIsToldWhenItStartsAtTheLatest) {
   s.round();
   EXPECT_EQ(s.reason(2),
             "waiting for 4 free cpus; the most available on one host is 2; next in line, "
-            "starts by 10:51 UTC at the latest");
+            "starts by 10:52 UTC at the latest");
   EXPECT_EQ(s.reason(3), "waiting for 4 free cpus; the most available on one host is 2");
 }
 

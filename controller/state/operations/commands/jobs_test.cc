@@ -416,8 +416,6 @@ TEST(Signals, GoToTheScriptOrToTheStepsAlone) {
   c.run(alice(), a_job());
   control.ids = {3};
   EXPECT_EQ(c.says(alice(), control), "INVALID: ");
-  EXPECT_EQ(c.control(alice(), JobAction::kKill, {3}, 12), "ok: job 3 KILLED")
-      << "has no script yet";
 }
 
 TEST(Control, ARunningJobIsHeldForWhenItWaitsAgain) {

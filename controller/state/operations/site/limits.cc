@@ -90,7 +90,7 @@ Result check_cancel_limits(const Tables& tables, const Identity& who, const std:
                            const JobUse::Use& more) {
   const JobUse& live = tables.jobs.live();
   const auto fits = [&more](const JobUse::Use& used, const Limits& limits) {
-    return (limits.jobs == 0 || (used.records + more.records) / 2 <= limits.jobs) &&
+    return (limits.jobs == 0 || (used.records + more.records + 1) / 2 <= limits.jobs) &&
            (limits.bytes == 0 || (used.bytes + more.bytes) / 2 <= limits.bytes);
   };
   if ((is_privileged(who) || fits(live.of(user), tables.limits.of(user))) &&

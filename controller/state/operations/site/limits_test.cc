@@ -67,6 +67,20 @@ TEST(LimitsTest, ARefusalSaysWhichLimitAndWhoCanRaiseIt) {
   EXPECT_EQ(c.run(alice(), a_job()).status, 0) << "what has ended counts no more";
 }
 
+TEST(LimitsTest, TasksCanBeCancelledUpToTwiceTheLimit) {
+  Cluster c(since(kVersion08));
+  c.run(root(), limit("", kJobs, 2));
+  c.run(alice(), a_job());
+  const JobId array = c.run(alice(), an_array(20)).job;
+  const auto cancel = [&](JobId offset) {
+    c.control(alice(), JobAction::kKill, {array + offset});
+    return c.applied.results.at(0).status;
+  };
+  EXPECT_EQ(cancel(3), 0);
+  EXPECT_EQ(cancel(6), 0);
+  EXPECT_EQ(cancel(9), E_XCE_BUSY);
+}
+
 TEST(LimitsTest, AnAdministratorIsBoundByWhatHoldsForAllAlone) {
   Cluster c;
   c.run(root(), limit("", kJobs, 1));

@@ -35,6 +35,8 @@ class Program {
   // Its shepherd has given a script the verdict `stopping`, or has marked a step's tasks.
   // Unlike the others, this is called from a thread, and must only take note.
   virtual void stop_begins(stream::StopKind /*mark*/) {}
+  // The same for a verdict that only begins a notice of preemption.
+  virtual void notice_begins() {}
 };
 
 // Starts programs. The host calls Workload and Program only from events of the World, never from a

@@ -150,7 +150,8 @@ void JobRun::append_status(const worker::Status& records) {
 
 void JobRun::publish_in_background(const worker::Status& records) {
   if (dead()) return;
-  if (!records.stops.empty()) payload_->stop_begins(stream::StopKind::kOther);
+  for (const worker::StatusStopping& verdict : records.stops)
+    verdict.in_notice ? payload_->notice_begins() : payload_->stop_begins(stream::StopKind::kOther);
   host_->jobs->spawn([self = host_->runs.at(pid_), records, earlier = writes_begun_++] {
     self->wait_for_writes(earlier);
     self->write_status(records);

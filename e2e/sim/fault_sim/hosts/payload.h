@@ -27,6 +27,9 @@ class Payload : public std::enable_shared_from_this<Payload> {
   void stop_begins(stream::StopKind mark) {
     if (program_ != nullptr && !end_) program_->stop_begins(mark);
   }
+  void notice_begins() {
+    if (program_ != nullptr && !end_) program_->notice_begins();
+  }
 
   // From an event of the World.
   void set_frozen(bool frozen);

@@ -33,6 +33,7 @@ struct Execution {
   uint64_t signalled = 0;  // when it first got a signal
   std::optional<int> exit_code;
   stream::StopKind stop = stream::StopKind::kNone;  // see Program::stop_begins()
+  bool noticed = false;                             // see Program::notice_begins()
   bool got_sigterm = false, was_killed = false;
   bool is_step = false, stopped = false, was_stopped = false, hangs = false;
   std::map<std::string, uint32_t> gpus;  // the cards that it opened, and its part of each in ppm
@@ -63,6 +64,10 @@ struct AttemptFacts {
   // How often and how long an administrator has stopped its clock, and since when it is stopped.
   uint64_t clock_stops = 0, clock_stopped_for = 0, clock_stopped_at = 0;
   bool requeued = false, signalled = false, suspended = false;
+  std::vector<int> signals_sent;  // by users, in the order of the log
+  size_t signals_received = 0;    // by its script
+  uint64_t signal_owed_since = 0;
+  bool notice_ended = false;       // by the controllers, while its script may have been running
   bool reservation_ended = false;  // or was removed
   bool overlap_accepted = false;   // a user requeued the job after this attempt was given up
 

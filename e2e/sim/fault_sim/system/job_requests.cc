@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "e2e/sim/fault_sim/system/job_maker.h"
 #include "e2e/sim/fault_sim/system/requests.h"
+#include "e2e/sim/fault_sim/system/signal_checks.h"
 #include "model/types/job_queues.h"
 #include "xce/errnox.h"
 
@@ -145,7 +146,13 @@ std::string control_job(Caller& caller, EventKind kind, Sender sender) {
   if (kind == EventKind::kReport) details = choose_report(caller, &control);
   control.lend_cpus = kind == EventKind::kSuspend && caller.job % 3 != 0;
   if (control.lend_cpus) details = " and lend its CPUs";
-  if (kind == EventKind::kSignal) control.signal = SIGUSR1;
+  if (kind == EventKind::kSignal) {
+    control.signal =
+        static_cast<uint32_t>(caller.random.between(kFirstUserSignal, kLastUserSignal));
+    // Several in a row can overtake a worker.
+    for (; control.signal > kFirstUserSignal && caller.random.one_in(2); --control.signal)
+      caller.write(control);
+  }
   if (kind == EventKind::kKill && caller.random.one_in(4)) control.signal = SIGKILL;
   if (control.signal != 0) details = absl::StrCat(" --signal ", control.signal);
   const uint64_t began = caller.scene.world.now();

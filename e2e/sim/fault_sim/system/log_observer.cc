@@ -10,6 +10,7 @@
 #include "e2e/sim/fault_sim/system/gpu_checks.h"
 #include "e2e/sim/fault_sim/system/job_maker.h"
 #include "e2e/sim/fault_sim/system/outcome_checks.h"
+#include "e2e/sim/fault_sim/system/signal_checks.h"
 #include "model/accounting/inheritance.h"
 #include "model/codes/gpu_usage.h"
 #include "model/types/job_queues.h"
@@ -230,6 +231,9 @@ void LogObserver::accepted_control(const Command& command, const JobControl& con
     scene_.findings.broken(Rule::kAdmission, "job ", id, " moves to an unknown account");
   job.changed = scene_.world.now();
   accepted_order(job, control, admin);
+  if (control.action == JobAction::kKill && control.signal >= kFirstUserSignal &&
+      result.count != 0 && job.open_attempt() != nullptr)
+    job.open_attempt()->signals_sent.push_back(static_cast<int>(control.signal));
   if (is_requeue(control.action)) changes_.requeued.insert(id);
   if (admin) {
     changes_.by_admin.insert(id);
@@ -323,6 +327,9 @@ void LogObserver::job_changed(const Job& record) {
     scene_.report.coverage.count(Situation::kImexWait);
   if (is_new) check_successor(record);
   if (was_open) attempt_changed(job, *job.open_attempt());
+  if (!was_open && before.attempts->assumed_ms != 0 && record.attempts->assumed_ms == 0 &&
+      is_ended(record.state) && !record.allocs.empty())
+    check_late_result(scene_, job.attempts.rbegin()->second, record);
   const bool requeued = changes_.requeued.count(record.id) != 0;
   if (requeued && (is_ended(before.state) || (was_open && job.open_attempt() == nullptr)))
     for (auto& [number, attempt] : job.attempts) attempt.overlap_accepted = true;
@@ -346,6 +353,8 @@ void LogObserver::attempt_changed(JobFacts& job, AttemptFacts& attempt) {
     attempt.decided = now;
   if (has_hosts(record.state)) {
     note_gpus(attempt, record);
+    if (record.desired == Desired::kKill && record.attempts->notice_s == 0)
+      attempt.notice_ended = true;
     if (record.attempt == attempt.number) check_hosts_of_parts(scene_, attempt, record);
     const uint32_t limit_s = record.spec.time_limit_s;
     attempt.shortest_limit_s =

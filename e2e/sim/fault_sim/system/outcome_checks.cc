@@ -6,6 +6,7 @@
 
 #include "e2e/sim/fault_sim/system/admission_checks.h"
 #include "e2e/sim/fault_sim/system/gpu_checks.h"
+#include "e2e/sim/fault_sim/system/signal_checks.h"
 #include "model/fit/parts.h"
 #include "model/types/attempts.h"
 #include "model/types/host_names.h"
@@ -15,7 +16,7 @@ namespace {
 
 // The figures of docs/start/guarantees.md.
 constexpr uint64_t kShortLease = 2 * kSecond, kExpeditedWait = 2700 * kMs;
-constexpr uint64_t kFenceMargin = 10 * kSecond, kDefaultGrace = 5 * kSecond;
+constexpr uint64_t kFenceMargin = 10 * kSecond, kDefaultGrace = 30 * kSecond;
 constexpr uint64_t kFindNewPrimary = 2 * kSecond;
 constexpr uint32_t kMostFruitlessStarts = 10;
 // A silence is counted from the last heartbeat, which is up to this much older.
@@ -74,10 +75,14 @@ bool was_stopped(const Execution* script) {
   return script != nullptr && script->stop != stream::StopKind::kNone;
 }
 
-// The script's exit code if it ended before its shepherd began to stop it.
-std::optional<int> own_exit_code(const AttemptFacts& attempt) {
+// The script's exit code if it ended before its shepherd began to stop it. A notice of preemption
+// begins the stop only of a job that has steps, or whose notice the controllers end.
+std::optional<int> own_exit_code(const Scene& scene, const AttemptFacts& attempt) {
   const Execution* const script = attempt.script();
-  return script == nullptr || was_stopped(script) ? std::nullopt : script->exit_code;
+  if (script == nullptr || was_stopped(script)) return std::nullopt;
+  if (script->noticed && (scene.history.jobs.at(attempt.job).has_steps || attempt.notice_ended))
+    return std::nullopt;
+  return script->exit_code;
 }
 
 // After a failed prolog, the record names that failure even if the time limit ended the attempt.
@@ -292,7 +297,7 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
   const bool result_may_be_lost =
       may_lose(scene, attempt, attempt.hosts[0]) ||
       (timed_out(attempt, recorded) && scene.troubles.any_on(attempt.hosts[0], attempt.placed));
-  if (own_exit_code(attempt) == 0 && !attempt.requeued && attempt.cancelled == 0 &&
+  if (own_exit_code(scene, attempt) == 0 && !attempt.requeued && attempt.cancelled == 0 &&
       !result_may_be_lost && (recorded.state != JobState::kCompleted || !is_ended(job.state)))
     return scene.findings.broken(Rule::kCompletedJob, attempt.name(), " exited with 0, but it is ",
                                  "recorded as ", name_of(recorded.state), " and the job is ",
@@ -310,6 +315,13 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
     check_final_end(scene, attempt, recorded, job);
   else
     check_restart(scene, attempt, recorded, job);
+}
+
+void check_late_result(Scene& scene, const AttemptFacts& attempt, const Job& job) {
+  if (job.attempt != attempt.number || job.allocs.hosts() != attempt.hosts)
+    scene.findings.broken(Rule::kHosts, "job ", job.id, " has the result of ", attempt.name(),
+                          " without its number or hosts");
+  check_result(scene, attempt, current_attempt(job));
 }
 
 void check_hosts_of_parts(Scene& scene, const AttemptFacts& attempt, const Job& job) {
@@ -331,8 +343,10 @@ void check_hosts_of_parts(Scene& scene, const AttemptFacts& attempt, const Job& 
 
 void check_deadlines(Scene& scene) {
   for (auto& [id, job] : scene.history.jobs) {
-    const AttemptFacts* const attempt = job.open_attempt();
+    AttemptFacts* const attempt = job.open_attempt();
     if (attempt == nullptr) continue;
+    if (!attempt->signals_sent.empty())
+      check_owed_signals(scene, *attempt, undisturbed(scene, *attempt, attempt->placed));
     check_time_limit(scene, *attempt);
     check_recovery_time(scene, *attempt, job.record);
   }

@@ -10,7 +10,11 @@ namespace xce::sim {
 // The attempt has just been released, and `job` is the record after that.
 void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job);
 
-// Checks that no attempt has outlived its time limit, or the wait for a host that has lost power.
+// A report has replaced the assumed outcome of the attempt, and `job` is the record after that.
+void check_late_result(Scene& scene, const AttemptFacts& attempt, const Job& job);
+
+// Checks that no attempt has outlived its time limit, or the wait for a host that has lost power or
+// for a signal.
 void check_deadlines(Scene& scene);
 
 // Each part of a running job keeps the hosts on which it was placed.

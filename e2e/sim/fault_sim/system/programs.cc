@@ -10,6 +10,7 @@
 #include "e2e/sim/fault_sim/system/gpu_checks.h"
 #include "e2e/sim/fault_sim/system/job_maker.h"
 #include "e2e/sim/fault_sim/system/requests.h"
+#include "e2e/sim/fault_sim/system/signal_checks.h"
 #include "e2e/sim/fault_sim/system/srun.h"
 
 namespace xce::sim {
@@ -47,6 +48,7 @@ class JobProgram final : public Program {
   void signal(int number) override {
     if (!execution_.alive()) return;
     tell(absl::StrCat("gets signal ", number));
+    if (!execution_.is_step) check_received_signal(scene_, attempt_, number);
     if (execution_.signalled == 0) execution_.signalled = scene_.world.now();
     execution_.got_sigterm = execution_.got_sigterm || number == SIGTERM;
     if (behaviour_.on_signal == Behaviour::OnSignal::kIgnore || std::exchange(handling_, true))
@@ -76,6 +78,7 @@ class JobProgram final : public Program {
   }
 
   void stop_begins(stream::StopKind mark) override { execution_.stop = mark; }
+  void notice_begins() override { execution_.noticed = true; }
 
  private:
   bool over() const { return process_.ending() || !execution_.alive(); }

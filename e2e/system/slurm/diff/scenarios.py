@@ -226,7 +226,7 @@ done; srun --cpu-freq=Performance --gpu-freq=high --gres-flags=enforce-binding e
     "scontrol write config describes the hosts and queues": (
         """scontrol write config saved; grep -c '^NodeName=n4 .*Gres=gpu:2 .*CPUs=16$' saved
 grep -c '^PartitionName=short .*MaxTime=00:10:00 Nodes=n.1-2. ' saved; grep ^KillWait saved""",
-        "Slurm config saved to saved 1 1 KillWait=5",
+        "Slurm config saved to saved 1 1 KillWait=30",
     ),
     "a deadline that is too near is not blamed on the queue's limit": (
         "sbatch --deadline=now+1hour -t120 --wrap true 2>&1 | tail -n1 | sed 's/.*: //'",

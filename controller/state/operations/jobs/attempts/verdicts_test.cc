@@ -223,6 +223,47 @@ TEST_F(Verdicts, ACancelOrALostHostEndsANotice) {
   }
 }
 
+class VerdictsOf08 : public Verdicts {
+ protected:
+  VerdictsOf08() : Verdicts(since(kVersion08)) {}
+};
+
+TEST_F(VerdictsOf08, AScriptThatExitsInANoticeKeepsItsResultIfNoStepWasSignalled) {
+  for (const JobState outcome : {JobState::kCompleted, JobState::kFailed}) {
+    start();
+    c.end(step, JobState::kCompleted);
+    c.end(step + 1, JobState::kCompleted);
+    preempt_with_notice();
+    stopping(StopCause::kPreempted, /*in_notice=*/true);
+    EXPECT_EQ(state_after(outcome), outcome);
+  }
+}
+
+TEST_F(VerdictsOf08, AScriptThatExitsAfterItsStepWasSignalledIsPreempted) {
+  start();
+  preempt_with_notice();
+  stopping(StopCause::kPreempted, /*in_notice=*/true);
+  c.end(step, JobState::kCompleted);
+  c.end(step + 1, JobState::kCompleted);
+  EXPECT_EQ(state_after(JobState::kCompleted), JobState::kPending);
+  EXPECT_EQ(c.job(id).attempts->earlier.back().why, Why::kPreempted);
+}
+
+TEST_F(VerdictsOf08, StepsGetSigtermAndTheDefaultGracePeriodAtTheTimeLimit) {
+  JobSpec spec = a_job();
+  spec.time_limit_s = 600;
+  id = c.start(spec);
+  step = c.start_step(id);
+  stopping(StopCause::kTimeLimit);
+  c.end(id, JobState::kTimeout);
+  EXPECT_EQ(c.job(step).desired, Desired::kKill);
+  EXPECT_EQ(c.job(step).kill_signal, 0);
+  EXPECT_EQ(c.job(id).state, JobState::kRunning);
+  c.end(step, JobState::kKilled);
+  c.end(step + 1, JobState::kKilled);
+  EXPECT_EQ(c.job(id).state, JobState::kTimeout);
+}
+
 class VerdictsInOldClusters : public Verdicts {
  protected:
   VerdictsInOldClusters() : Verdicts(kVersion06) {}
