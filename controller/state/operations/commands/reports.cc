@@ -293,7 +293,7 @@ void apply_report(ApplyContext& context, const std::string& host, const Report& 
     }
     case NotifyKind::kStopping:
       return record_verdict(context, job, report, time_of(context, report, job.start_ms));
-    case NotifyKind::kLeasePause: return;
+    case NotifyKind::kLeasePause: return note_lease_pauses(context, job, report.lease_paused_s);
     case NotifyKind::kChkpt: job.usage = report.usage; return context.touch(job);
     case NotifyKind::kSignalled: return confirm_signals(job, report);
   }

@@ -73,7 +73,7 @@ int64_t charged_seconds(const ApplyContext& context, const Job& job, const std::
   const bool measured = job.usage->wall_ms != 0 && host == job.allocs.front().host;
   const LedgerTime end = ledger_time(last_known_end_ms(tables, job, end_ms));
   const int64_t ran_s =
-      measured ? meter.seconds_until(end)
+      measured ? meter.seconds_until(end) - job.attempts->lease_paused_s
                : meter.seconds_until(silent_since(tables, meter, host, end)) - meter.unseen_s;
   return std::min(held_s, std::max<int64_t>(ran_s - meter.waived_s, meter.earlier_s));
 }

@@ -72,7 +72,7 @@ void clear_attempt(Job& job) {
     log.assumed_allocs.clear();
     log.disturbed = false;
     log.paused_at_ms = log.resumed_at_ms = log.lent_at_ms = 0;
-    log.suspended_ms = 0;
+    log.suspended_ms = log.lease_paused_s = 0;
     log.lent_cpus.clear();
     log.dropped_allocs.clear();
     log.dropped_places.clear();
