@@ -9,6 +9,7 @@
 #include "controller/state/operations/jobs/attempts/attempt_log.h"
 #include "controller/state/operations/jobs/attempts/restored_attempts.h"
 #include "controller/state/snapshot.h"
+#include "controller/state/tables/token_table.h"
 #include "model/codes/site.h"
 
 namespace xce::state {
@@ -104,6 +105,12 @@ class Restorer final : public StateBuilder {
     take_job(std::move(job), requeue_wanted && marks_attempts_);
   }
   void session(const SavedSession&) override {}
+  void token(const ApiToken& token) override { tokens_[{token.user, token.id}] = token; }
+  void add_tokens() {
+    if (rule::kRestoreRevokesTokens.holds_at(totals_.version))
+      revoke_tokens_until(totals_.lineage.restored_ms, &tokens_);
+    for (const auto& [key, token] : tokens_) StateBuilder::token(token);
+  }
   // Stores the totals again, with the skipped job IDs and the steps that the restore has ended.
   void update_totals() {
     const uint64_t ids_per_ms = has_fast_job_ids_ ? kMaxJobIdsPerMs : kUsualJobIdsPerMs;
@@ -116,6 +123,7 @@ class Restorer final : public StateBuilder {
  private:
   const RestoreOptions& how_;
   SavedTotals totals_;
+  TokenTable tokens_;
   int64_t now_ms_ = 0, restored_ms_ = 0;
   uint64_t age_ms_ = 0;
   bool has_hold_flags_ = false, marks_attempts_ = false, has_fast_job_ids_ = false;
@@ -134,6 +142,7 @@ Index restored_index(Index backup_index, int64_t now_ms) {
 absl::StatusOr<std::unique_ptr<State>> restore(const State& old, const RestoreOptions& how) {
   Restorer restorer(how);
   old.save(restorer);
+  restorer.add_tokens();
   restorer.update_totals();
   return restorer.finish();
 }

@@ -166,6 +166,10 @@ std::vector<std::string> upgrade_to_0_8(ApplyContext& context) {
   count_footprints_in_limits(context, &lines);
   for (auto& [name, queue] : tables.queues)
     if (std::exchange(queue.grace_time_is_notice, false)) context.touch(queue);
+  if (tables.lineage.restored_ms != 0) {
+    revoke_tokens_until(std::min(tables.lineage.restored_ms, tables.now_ms), &tables.tokens);
+    lines.emplace_back("revoked the API tokens from before the last restore");
+  }
   if (!tables.slurm_release.empty() && tables.slurm_release < "24.11") {
     lines.push_back(absl::StrCat("Slurm's commands now report release 24.11 instead of ",
                                  std::exchange(tables.slurm_release, {})));

@@ -246,8 +246,6 @@ inline constexpr Rule kOneBehavior{kVersion08};
 inline constexpr Rule kRefusedMistakes{kVersion08};
 // A restore revokes all earlier tokens.
 inline constexpr Rule kRestoreRevokesTokens{kVersion08};
-// A stray instance is stopped only after the jobs of the host that has joined under its name.
-inline constexpr Rule kDrainedStrays{kVersion08};
 // The account of a new or changed job is a short line of text, also in a cluster without accounts.
 inline constexpr Rule kPlainAccountNames{kVersion08};
 // A job's access to its queue, account and QOS is checked again at its start (start_rules.h).

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/compat/rules.h"
+#include "controller/state/restore.h"
 #include "controller/state/testing/billed_testutil.h"
 
 namespace xce::state {
@@ -286,6 +287,34 @@ TEST_F(Tokens, RevokingAUserCoversUnlistedOnesButNotLaterOnes) {
   EXPECT_EQ(of(unlisted), TokenState::kRevoked);
   EXPECT_EQ(of(same_second), TokenState::kValid);
   EXPECT_EQ(of(token("d4")), TokenState::kUnlisted);
+}
+
+class RestoredTokens : public testing::Test, protected AttemptCluster {
+ protected:
+  RestoredTokens() : AttemptCluster(2, since(kVersion08)) {}
+};
+
+TEST_F(RestoredTokens, AreRevokedIfTheyPrecedeTheRestore) {
+  const auto issued = [this](const char* id, int64_t later_ms) {
+    ApiToken made;
+    made.id = id;
+    made.user = "alice";
+    made.issued_ms = time_ms + later_ms;
+    made.expires_ms = time_ms + 3'600'000;
+    return made;
+  };
+  const ApiToken listed = issued("a1", 0), after_backup = issued("b2", 1000),
+                 after_restore = issued("c3", 3000);
+  ASSERT_EQ(run(alice(), TokenControl{TokenAction::kIssue, listed}).status, 0);
+  RestoreOptions how;
+  how.now_ms = time_ms + 2000;
+  how.index = restored_index(state.applied(), how.now_ms);
+  const auto restored = restore(state, how);
+  ASSERT_TRUE(restored.ok()) << restored.status();
+  const TokenTable& tokens = (*restored)->tokens();
+  EXPECT_EQ(state_of(tokens, listed), TokenState::kRevoked);
+  EXPECT_EQ(state_of(tokens, after_backup), TokenState::kRevoked);
+  EXPECT_EQ(state_of(tokens, after_restore), TokenState::kUnlisted);
 }
 
 TEST_F(Tokens, AreNotRevokedForAListOfUsers) {

@@ -62,8 +62,7 @@ Leaving leaving_of(const Tables& tables, const ApiToken& token, const std::strin
     if (token.name.empty() && token.user == user) return Leaving::kUnnamed;
     return seems_expired ? Leaving::kSeemsExpired : Leaving::kNever;
   }
-  const auto all = tables.tokens.find({token.user, ""});
-  const bool covered = all != tables.tokens.end() && token.issued_ms <= all->second.revoked_ms;
+  const bool covered = token.issued_ms <= revoked_until_ms(tables.tokens, token.user);
   return seems_expired || covered ? Leaving::kSeemsCovered : Leaving::kNever;
 }
 
@@ -111,7 +110,7 @@ Result list_token(Tables& tables, ApiToken token, bool is_new) {
   ApiToken& listed = tables.tokens[{token.user, token.id}] = token;
   // Lists show the record itself, so it must not hide an earlier revocation of all tokens.
   if (state_of(tables.tokens, token) == TokenState::kRevoked)
-    listed.revoked_ms = tables.tokens.at({token.user, ""}).revoked_ms;
+    listed.revoked_ms = revoked_until_ms(tables.tokens, token.user);
   result.count = 1;
   return result;
 }
@@ -177,6 +176,9 @@ Result control_tokens(ApplyContext& context, const Command& command, const Token
   }
   if (token.user.empty() || token.user == kAllUsers || token.user.size() > kMaxUserNameBytes)
     return refuse(code::kInvalidTokenUser(kMaxUserNameBytes));
+  // A restore under a clock that was ahead must not lock everybody out until that time.
+  if (const auto everyone = context.tables.tokens.find({}); everyone != context.tables.tokens.end())
+    everyone->second.revoked_ms = std::min(everyone->second.revoked_ms, context.now_ms);
   if (control.action == TokenAction::kRevoke) return revoke_token(context.tables, token);
   if (control.action == TokenAction::kRevokeAll)
     return revoke_all_tokens(context.tables, token.user);
