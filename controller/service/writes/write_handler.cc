@@ -147,12 +147,6 @@ void WriteHandler::add(Request request) {
     for (Report& report : notify->items)
       report.time_ms = time_->steady().corrected_ms(report.time_ms, time_ms, now_ms);
   }
-  if (auto* control = std::get_if<PoolControl>(&command.op);
-      control && !request.who->serial.empty()) {
-    // With TLS a stray's worker cannot join, so a host with its name is another machine.
-    for (InstanceChange& change : control->items)
-      if (change.action == InstanceAction::kStray) change.host.clear();
-  }
   if (auto* spec = std::get_if<JobSpec>(&command.op)) {
     set_owner(*request.who, spec);
     // Clients and schedulers of the previous release take an array's ID for its first task's.

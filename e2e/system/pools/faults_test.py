@@ -113,17 +113,21 @@ class RestoreTest(PoolCase):
         self.let_jobs_end()
         self.assertEqual(self.assert_completes(older), ["p-1"])
 
-    def test_a_stray_leaves_a_host_of_the_site_with_its_name_alone(self) -> None:
+    def test_a_stray_with_its_own_certificate_is_stopped_after_its_jobs(self) -> None:
         pool = self.add_pool("p", 1)
         self.cluster.run("xce", "cluster", "backup", "backup")
         self.wait_until_running(self.cluster.sbatch(UNTIL_END))
         pool.set_fault("list", "lose-reply")
         self.cluster.restore("backup")
         self.cluster.start_worker("p-1")
-        self.wait_until_running(self.cluster.sbatch(UNTIL_END))
+        job = self.cluster.sbatch(UNTIL_END)
+        self.wait_until_running(job)
         pool.clear_faults()
+        wait_for("it drains", lambda: self.cluster.host_states()["p-1"] != "UP")
+        self.assertEqual(pool.hosts("stop"), [])
+        self.let_jobs_end()
+        self.assertEqual(self.assert_completes(job), ["p-1"])
         wait_for("the stray has stopped", lambda: pool.hosts("stop"))
-        self.assertEqual(self.cluster.host_states()["p-1"], "UP")
 
     def test_nothing_starts_until_a_list_has_shown_the_strays(self) -> None:
         pool = self.add_pool("p", 1)

@@ -160,7 +160,7 @@ void attach_running_instance(ApplyContext& context, Host& host, const InstanceCh
   edit_instance(context, host, [](Instance& instance) { instance.host_key = kOwnCertificate; });
 }
 
-// Without TLS, a stray's worker joins like any other. So the stray is recorded under its host's name
+// A stray's worker may join without a credential. So the stray is recorded under its host's name
 // if possible: that keeps the worker out, or lets its jobs end before the stop.
 const std::string& name_of_stray(const Tables& tables, const InstanceChange& change) {
   const Host* const host = tables.hosts.find(change.host);
