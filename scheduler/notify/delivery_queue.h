@@ -26,6 +26,7 @@ struct Delivery {
   bool mail_done = false, webhook_done = false;  // delivered, or given up
   std::string failures;                          // of those that were given up
   bool acknowledging = false;  // a write that removes it from the controllers' list was sent
+  int64_t retry_after_ms = 0;  // as the webhook has last asked
 };
 
 class DeliveryQueue {

@@ -15,6 +15,7 @@
 #include "absl/strings/str_replace.h"
 #include "common/base/clock.h"
 #include "common/base/site_program.h"
+#include "scheduler/notify/retry_after.h"
 
 namespace xce::sched {
 namespace {
@@ -92,19 +93,28 @@ SendResult call_webhook(const WebhookTarget& target, const Message& message,
     return {
         "this cluster does not allow this webhook; an administrator can add it to the scheduler's "
         "--webhooks"};
-  const ProgramEnd end = run({"/usr/bin/curl", "--disable", "--silent", "--show-error", "--globoff",
-                              "--proto", "=http,https", "--max-time", "10", "--output", "/dev/null",
-                              "--write-out", "\\n%{http_code}", "--config", "-"},
-                             curl_config(target, message), cancel);
-  // The output is curl's error message, if any, and then a line with the status, 000 for none.
+  const ProgramEnd end =
+      run({"/usr/bin/curl", "--disable", "--silent", "--show-error", "--globoff", "--proto",
+           "=http,https", "--max-time", "10", "--output", "/dev/null", "--dump-header", "-",
+           "--write-out", "\\n%{http_code}", "--config", "-"},
+          curl_config(target, message), cancel);
+  // The output is the headers and curl's error message, if any, and then a line with the status, 000
+  // for none.
   int status = 0;
   if (!absl::SimpleAtoi(end.output.substr(end.output.rfind('\n') + 1), &status))
     return failed(end.failure.empty() ? "curl did not report an HTTP status" : end.failure,
                   !cannot_run(end));
   if (status >= 200 && status < 300) return {};
-  if (status < 200) return failed(end.output.substr(0, end.output.find('\n')), true);
-  return failed(StrCat("HTTP status ", status, status < 400 ? " (redirects are not followed)" : ""),
-                status == 408 || status == 425 || status == 429 || status >= 500);
+  if (status < 200) {
+    const std::string error =
+        end.output.substr(std::min(end.output.rfind("curl: "), end.output.size()));
+    return failed(error.empty() ? "no HTTP status" : error.substr(0, error.find('\n')), true);
+  }
+  SendResult result =
+      failed(StrCat("HTTP status ", status, status < 400 ? " (redirects are not followed)" : ""),
+             status == 408 || status == 425 || status == 429 || status >= 500);
+  result.retry_after_ms = retry_after_ms(end.output, unix_time_ms());
+  return result;
 }
 
 }  // namespace xce::sched

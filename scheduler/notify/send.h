@@ -3,6 +3,7 @@
 #define XCE_SCHEDULER_NOTIFY_SEND_H_
 
 #include <atomic>
+#include <cstdint>
 #include <string>
 
 #include "scheduler/notify/message.h"
@@ -11,8 +12,9 @@
 namespace xce::sched {
 
 struct SendResult {
-  std::string failure;     // one line of ASCII; empty if the message was accepted
-  bool temporary = false;  // a later attempt may succeed
+  std::string failure;         // one line of ASCII; empty if the message was accepted
+  bool temporary = false;      // a later attempt may succeed
+  int64_t retry_after_ms = 0;  // the least pause that the receiver has asked for
 };
 
 // Whether this is one plain address, which is safe both as an argument and in a header.

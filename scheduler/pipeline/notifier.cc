@@ -194,7 +194,8 @@ std::optional<int64_t> Notifier::attempt(Delivery* delivery) {
   }
   send(*job, *message, delivery);
   if (cancelled_) return std::nullopt;  // it stays on the list, for the next scheduler
-  if (!done()) return options_.retry_pauses_ms[delivery->attempts - 1];
+  if (!done()) 
+    return std::max<int64_t>(options_.retry_pauses_ms[delivery->attempts - 1], delivery->retry_after_ms);
   if (!delivery->failures.empty())
     log_(XCE_LOG_WARN, StrCat("job ", job->id, ": ", delivery->failures));
   return acknowledge(delivery);
@@ -218,8 +219,9 @@ void Notifier::send(const Job& job, const Message& message, Delivery* delivery) 
                                    send_mail(options_.sendmail, options_.mail_from, message, cancelled_));
   if (!delivery->webhook_done) {
     const WebhookTarget target = find_webhook(options_.webhooks, job.spec.options->webhook);
-    delivery->webhook_done =
-        is_final("its webhook failed: ", call_webhook(target, message, cancelled_));
+    const SendResult result = call_webhook(target, message, cancelled_);
+    delivery->webhook_done = is_final("its webhook failed: ", result);
+    delivery->retry_after_ms = delivery->webhook_done ? 0 : result.retry_after_ms;
   }
 }
 
