@@ -93,6 +93,14 @@ TEST(Audit, SaysWhoChangedWhatFromWhere) {
   EXPECT_EQ(audit_line(entry, 2), "");
 }
 
+TEST(Audit, EscapesWhatTerminalsObey) {
+  Result refused;
+  refused.status = E_XCE_PERM;
+  refused.message = "\xc2\x9b \xe2\x80\xae";
+  const std::string line = audit_line(entry_of(5, {by_ann(JobSpec{})}, {refused}), 0);
+  EXPECT_NE(line.find(R"(\u009b \u202e)"), std::string::npos) << line;
+}
+
 TEST(Audit, AnActionWithoutAWordStillHasALine) {
   for (const Op& op : {Op(JobControl{{1}, JobAction{200}}), Op(QueueControl{QueueAction{200}}),
                        Op(HostControl{HostAction{200}})})

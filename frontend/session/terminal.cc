@@ -14,6 +14,7 @@
 
 #include "frontend/session/exit_code.h"
 #include "common/base/standard_files.h"
+#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {
@@ -80,8 +81,11 @@ void print(std::string_view text) {
 }
 
 void complain(std::string_view text) {
-  std::string line = std::string(program_name) + ": " + std::string(text) + "\n";
-  write_all(2, line);
+  std::string line = std::string(program_name) + ": ";
+  for (size_t end; (end = text.find_first_of("\n\t")) != std::string_view::npos;
+       text.remove_prefix(end + 1))
+    line += printable(text.substr(0, end)) + text[end];
+  write_all(2, line + printable(text) + "\n");
 }
 
 void set_program_name(const char* name) { program_name = name; }

@@ -17,7 +17,8 @@ bool read_number(std::string_view text, uint32_t* out) {
          absl::SimpleAtoi(absl::string_view(text.data(), text.size()), out);
 }
 
-// "5", "0-9" or "0-9:2" at the end of the list. "", or what is wrong.
+// "5", "0-9" or "0-9:2" at the end of the list. "", or what is wrong. It stops one index
+// beyond kMaxArrayTasks.
 std::string read_range(std::string_view text, std::vector<uint32_t>* to) {
   const size_t colon = text.find(':');
   const std::string_view ends = text.substr(0, colon);
@@ -30,9 +31,7 @@ std::string read_range(std::string_view text, std::vector<uint32_t>* to) {
   if (colon != text.npos && (!read_number(text.substr(colon + 1), &step) || step == 0))
     return "the step must be 1 or more";
   if (last < first) return "a range ends before it begins";
-  if ((last - first) / step >= kMaxArrayTasks - to->size())
-    return absl::StrCat("more than ", kMaxArrayTasks, " tasks");
-  for (uint64_t i = first; i <= last; i += step) to->push_back(static_cast<uint32_t>(i));
+  for (uint64_t i = first; i <= last && to->size() <= kMaxArrayTasks; i += step) to->push_back(static_cast<uint32_t>(i));
   return "";
 }
 
@@ -54,6 +53,9 @@ absl::StatusOr<ArraySpec> parse_array_spec(std::string_view text) {
     const std::string wrong = read_range(piece, &spec.indices);
     if (!wrong.empty())
       return bad(absl::StrCat("'", piece, "' is neither an index nor a range: ", wrong));
+    if (spec.indices.size() > kMaxArrayTasks)
+      return absl::OutOfRangeError(absl::StrCat("the array has more than ", kMaxArrayTasks,
+                                                " tasks; split it into several arrays"));
   }
   std::sort(spec.indices.begin(), spec.indices.end());
   return spec;

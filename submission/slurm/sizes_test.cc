@@ -48,6 +48,12 @@ TEST(Sizes, TasksPerNodeAndMinCpusAddNoCpus) {
   EXPECT_FALSE(submitted({{"ntasks-per-node", "2"}, {"mincpus", "6"}}).ok());
 }
 
+TEST(Sizes, ATooLargeArrayNamesTheLimit) {
+  EXPECT_TRUE(submitted({{"array", "1-100000"}}).ok());
+  EXPECT_THAT(std::string(submitted({{"array", "0-100000"}}).status().message()),
+              HasSubstr("more than 100000 tasks; split it"));
+}
+
 TEST(Sizes, GpusPerTaskAreInTheTresVariableAndNeedATaskCount) {
   const auto asked = submitted({{"ntasks", "2"}, {"gpus-per-task", "h100:1"}});
   const std::vector<std::string> env(asked->spec.body->env.begin(), asked->spec.body->env.end());

@@ -179,6 +179,8 @@ bool read_array(const std::string& text, Draft& draft) {
   auto array = parse_array_spec(absl::StrCat(
       absl::StrJoin(absl::StrSplit(plain.substr(0, percent), ',', absl::SkipEmpty()), ","),
       limited ? plain.substr(percent) : ""));
+  if (absl::IsOutOfRange(array.status()))
+    draft.exceeded_limit = absl::StrCat("; ", array.status().message());
   if (!array.ok()) return false;
   std::vector<uint32_t>& indices = array->indices;
   std::sort(indices.begin(), indices.end());

@@ -13,11 +13,10 @@
 #include "controller/state/tables/denial.h"
 #include "model/configuration/records.h"
 #include "model/fit/parts.h"
+#include "model/json/json.h"
 
 namespace xce::service {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr size_t kMaxText = 256;
 constexpr size_t kMaxIds = 100;
@@ -38,7 +37,7 @@ class Line {
     if (plain)
       absl::StrAppend(&out_, "\"", shown, "\"");
     else
-      out_ += Json(shown).dump(-1, ' ', false, Json::error_handler_t::replace);
+      out_ += json_text(Json(shown));
   }
   void add(const char* key, uint64_t number) {
     begin(key);
@@ -50,7 +49,7 @@ class Line {
   }
   void add(const char* key, const std::vector<std::string>& texts) {
     begin(key);
-    out_ += Json(texts).dump(-1, ' ', false, Json::error_handler_t::replace);
+    out_ += json_text(Json(texts));
   }
   void add_json(const char* key, const std::string& json) {
     begin(key);

@@ -104,10 +104,8 @@ bool parse_jobs(const std::string& object, JobId* first, JobId* last) {
          absl::SimpleAtoi(dash == absl::string_view::npos ? ids : ids.substr(dash + 1), last);
 }
 
-// As in a line, which does not escape what json_text() does.
-std::string quoted(const std::string& text) {
-  return Json(text).dump(-1, ' ', false, Json::error_handler_t::replace);
-}
+// As in a line.
+std::string quoted(const std::string& text) { return json_text(Json(text)); }
 
 }  // namespace
 

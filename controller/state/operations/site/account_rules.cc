@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_split.h"
+#include "common/base/utf8.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/operations/site/quota_holder.h"
 #include "controller/state/operations/site/whole_job_limits.h"
@@ -217,6 +219,19 @@ Result check_bounded(const QuotaHolder& holder, const Resources& asked, const Jo
   return {};
 }
 
+constexpr size_t kMaxJobAccountBytes = 255;
+
+// In a cluster without accounts, a job may name any. It appears in reports and metrics.
+bool is_plain_account(std::string_view name) {
+  if (name.size() > kMaxJobAccountBytes) return false;
+  while (!name.empty()) {
+    const auto [point, bytes] = utf8::decode(name);
+    if (bytes == 0 || utf8::is_control(point) || utf8::is_bidi_override(point)) return false;
+    name.remove_prefix(bytes);
+  }
+  return true;
+}
+
 }  // namespace
 
 Result settle_account(const Tables& tables, const Identity& who, size_t tasks, JobSpec& spec,
@@ -226,6 +241,10 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
   const bool administrator = is_exempt(who);
   if (spec.account.empty()) spec.account = policies.default_account(spec.user);
   const std::string account = spec.account;
+  // A waiting job that an earlier release has accepted keeps its account.
+  const bool is_new = before == nullptr ? tasks != 0 : account != before->account.get();
+  if (is_new && tables.follows(rule::kPlainAccountNames) && !is_plain_account(account))
+    return refuse(code::kJobAccountUnusable(kMaxJobAccountBytes));
   if (policies.has(PolicyKind::kAssociation) && !administrator &&
       policies.member(account, spec.user) == nullptr)
     return refuse(account.empty() ? code::kUserHasNoAccount(spec.user)

@@ -43,6 +43,18 @@ TEST(Accounts, AreWordsUntilThereIsOne) {
   EXPECT_EQ(c.refusal(), Why::kBadAccount);
 }
 
+TEST(Accounts, AJobNamesOneInAShortLine) {
+  Site c;
+  const std::string too_long(256, 'x');
+  EXPECT_NE(c.submitted(alice(), too_long).id, 0U);
+  c.upgrade_to(since(kVersion08));
+  EXPECT_NE(c.submitted(alice(), "ann@lab: 2027").id, 0U);
+  for (const std::string& name : {too_long, std::string("a\nb"), std::string("\xc2\x9b")}) {
+    EXPECT_EQ(c.submitted(alice(), name).id, 0U);
+    EXPECT_EQ(c.refusal(), Why::kBadAccount);
+  }
+}
+
 TEST(Accounts, ChargeTheirUsersJobsTheFirstOneByDefault) {
   Site c;
   c.account("lab");
