@@ -2,11 +2,12 @@ package api
 
 import "github.com/danielgtaylor/huma/v2"
 
-// limitFormat marks the numbers of libxce's schemas for which a request may say "unlimited".
+// limitFormat marks the values of libxce's schemas for which a request may give a word, such as
+// "unlimited" for a number or "all" for a list.
 const limitFormat = "limit"
 
-// acceptUnlimited leaves the validation of limits to libxce. The document still calls them
-// integers, so that generated clients keep their types.
+// acceptUnlimited leaves the validation of limits to libxce. The document still has their
+// usual types, so that generated clients keep them.
 func acceptUnlimited(schema *huma.Schema) {
 	for _, property := range schema.Properties {
 		acceptUnlimited(property)

@@ -30,20 +30,14 @@ func TestEachKindOfChangeNamesItsLikelyMistakes(t *testing.T) {
 		{"POST", fmt.Sprint("jobs/", series, "/kill"), "", "(nightly) was recurring on the schedule '@yearly'"},
 		{"POST", "queues", `{"name": "q", "hosts": "host1,g1,n[1-3]"}`, "queue q: none of the hosts n[1-3] is in"},
 		{"PATCH", "queues/q", `{"allowed_groups": ["root", "nogrp"]}`, "machine has no group 'nogrp'"},
-		{"PATCH", "queues/q", `{"allowed_groups": []}`, "allowed_groups is empty, which means 'all'"},
 		{"PATCH", "queues/q", `{"denied_qos": ["high"]}`, "names qos high, which does not exist"},
-		{"PATCH", "queues/q", `{"max_running": 0}`, "max_running 0 means no limit"},
 		{"PATCH", "queues/q", `{"max_running": "unlimited", "allowed_users": ["root"]}`, ""},
-		{"PUT", "accounts/lab", `{"quota": {"max_running": 0}}`, "quota.max_running 0 means no limit"},
 		{"PUT", "accounts/lab", `{"quota": {"max_running": 0, "zero_limits": 1}}`, ""},
 		{"PUT", "accounts/lab/users/nousr", `{"queues": ["q"]}`, "has no user 'nousr'"},
 		{"DELETE", "accounts/lab/users/nousr", "", ""},
-		{"PUT", "accounts/lab/users/root", `{"queue_limits": [{"queue": "q", "quota": {"max_gpus": 0}}]}`, "quota.max_gpus 0 means no limit"},
 		{"DELETE", "accounts/lab/users/root", "", ""},
-		{"PUT", "qos/low", `{"each_user": {"max_cpus": 0}}`, "each_user.max_cpus 0 means no limit"},
 		{"POST", "reservations", `{"name": "r", "users": ["nousr"], ` + window + `}`, "has no user 'nousr'"},
 		{"PATCH", "limits?user=nousr", `{"jobs": 1}`, "has no user 'nousr'"},
-		{"PATCH", "limits?user=root", `{"jobs": 0}`, "jobs 0 means no limit"},
 		{"DELETE", "limits?user=nousr", "", ""},
 		{"PATCH", "access", `{"add": {"operators": ["@nogrp"]}}`, "has no group 'nogrp'"},
 	} {
@@ -58,4 +52,30 @@ func TestEachKindOfChangeNamesItsLikelyMistakes(t *testing.T) {
 			require.Contains(t, fmt.Sprint(answer["notice_codes"]), "likely_mistake")
 		})
 	}
+}
+
+func TestALimitOf0AndAnEmptyListAreRefused(t *testing.T) {
+	c := newCluster(t)
+	for _, one := range []struct{ method, path, body, code string }{
+		{"POST", "queues", `{"name": "q", "allowed_users": []}`, "setting_is_empty"},
+		{"POST", "queues", `{"name": "q", "allowed_users": ["root"], "hosts": "n1"}`, ""},
+		{"PATCH", "queues/q", `{"allowed_users": []}`, "setting_is_empty"},
+		{"PATCH", "queues/q", `{"hosts": ""}`, "setting_is_empty"},
+		{"PATCH", "queues/q", `{"allowed_users": "all", "hosts": "all"}`, ""},
+		{"PATCH", "queues/q", `{"max_running": 0}`, "setting_is_zero"},
+		{"PUT", "accounts/lab", `{"quota": {"max_running": 0}}`, "setting_is_zero"},
+		{"PUT", "accounts/lab", `{"quota": {"max_running": "zero"}}`, ""},
+		{"PUT", "accounts/lab/users/root", `{"queue_limits": [{"queue": "q", "quota": {"max_gpus": 0}}]}`, "setting_is_zero"},
+		{"PUT", "qos/low", `{"each_user": {"max_cpus": 0}}`, "setting_is_zero"},
+		{"PATCH", "limits?user=root", `{"jobs": 0}`, "setting_is_zero"},
+	} {
+		status, answer, _ := c.do(one.method, "/api/v1/"+one.path, one.body, "")
+		require.Equal(t, one.code != "", status >= 300, "%s: %v", one.body, answer)
+		require.Contains(t, fmt.Sprint(answer), one.code, one.body)
+	}
+	_, queue, _ := c.do("GET", "/api/v1/queues/q", "", "")
+	require.Empty(t, queue["allowed_users"])
+	require.Empty(t, queue["hosts"])
+	_, account, _ := c.do("GET", "/api/v1/accounts/lab", "", "")
+	require.Contains(t, fmt.Sprint(account["quota"]), "max_running:0")
 }

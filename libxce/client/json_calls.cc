@@ -16,6 +16,7 @@
 #include "libxce/client/access.h"
 #include "libxce/client/corrections.h"
 #include "libxce/client/json_mistakes.h"
+#include "libxce/client/json_settings.h"
 #include "libxce/client/listed_reservations.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
@@ -344,7 +345,7 @@ int change(JsonCall* call, const Op& op) {
   // A control succeeds if any of its jobs accepts it. The message describes the others.
   add_notice(result.message, &call->answer);
   if (rc != 0 || !std::holds_alternative<JobControl>(op))
-    add_mistakes(warnings_about_write(call->ctx, call->request, op), &call->answer);
+    add_mistakes(warnings_about_write(call->ctx, op), &call->answer);
   return rc;
 }
 
@@ -387,13 +388,18 @@ const struct {
     {"jobsub", submit},
     {"jobctrl", [](JsonCall* c) { return change(c, read_json<JobControl>(c->request)); }},
     {"jobmodify", [](JsonCall* c) { return change(c, read_job_change(c->request)); }},
-    {"queuectrl", [](JsonCall* c) { return change(c, read_queue_control(c->request)); }},
+    {"queuectrl",
+     [](JsonCall* c) { return change(c, read_queue_control(settled_queue(c->request))); }},
     {"hostctrl", [](JsonCall* c) { return change(c, read_json<HostControl>(c->request)); }},
     {"reservationctrl",
-     [](JsonCall* c) { return change(c, read_reservation_control(c->request)); }},
-    {"policyctrl", [](JsonCall* c) { return change(c, read_policy_control(c->request)); }},
+     [](JsonCall* c) {
+       return change(c, read_reservation_control(settled_reservation(c->request)));
+     }},
+    {"policyctrl",
+     [](JsonCall* c) { return change(c, read_policy_control(settled_policy(c->request))); }},
     {"poolctrl", [](JsonCall* c) { return change(c, read_pool_control(c->request)); }},
-    {"limitctrl", [](JsonCall* c) { return change(c, read_limit_control(c->request)); }},
+    {"limitctrl",
+     [](JsonCall* c) { return change(c, read_limit_control(settled_limits(c->request))); }},
     {"ledgerctrl",
      [](JsonCall* c) {
        return change(c, read_correction(c->request, absl::ToUnixMillis(absl::Now())));

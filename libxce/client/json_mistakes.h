@@ -5,16 +5,14 @@
 #include <string>
 #include <vector>
 
-#include "model/json/json.h"
 #include "model/types/command.h"
 #include "xce/client.h"
 
 namespace xce::client {
 
-// Call after `op`, which was read from `request`, has been accepted. Returns its likely mistakes,
+// Call after `op` has been accepted. Returns its likely mistakes,
 // and the series that it has ended. It never fails; see change_checks.h.
-std::vector<std::string> warnings_about_write(xcecli_ctx_t ctx, const JsonRequest& request,
-                                              const Op& op);
+std::vector<std::string> warnings_about_write(xcecli_ctx_t ctx, const Op& op);
 
 }  // namespace xce::client
 

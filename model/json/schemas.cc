@@ -247,6 +247,8 @@ void describe_code(const std::string& name, Json* properties) {
 
 Json json_schemas() {
   Json queue = changes<Queue>(kQueueChanges);
+  for (const char* list : {"allowed_users", "allowed_groups", "allowed_accounts", "allowed_qos"})
+    queue["properties"][list]["format"] = "limit";  // a request may say "all"
   Json new_queue = queue;
   new_queue["properties"]["name"] = {{"type", "string"}, {"minLength", 1}, {"maxLength", 64}};
   new_queue["required"] = {"name"};

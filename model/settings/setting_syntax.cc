@@ -8,16 +8,18 @@ namespace xce {
 
 SettingSyntax syntax_of(SettingType type) {
   using Type = SettingType;
-  constexpr const char* kNoLimit = R"(; no limit: null, 0, or "unlimited" in a request)";
+  constexpr const char* kNoLimit = R"(; no limit: null, or "unlimited" in a request)";
   constexpr const char* kNoTimeLimit =
-      R"(, in seconds; no limit: null, 0, or "unlimited" in a request)";
+      R"(, in seconds; no limit: null, or "unlimited" in a request)";
   switch (type) {
     case Type::kText: break;
     case Type::kName: return {"NAME", "", "none", "string", ""};
     case Type::kBillingWeights: return {"LIST", "", "none", "string", ""};
-    case Type::kAllowedNames: return {"LIST", "", "all", "list", "; empty: all"};
+    case Type::kAllowedNames:
+      return {"LIST", "", "all", "list", R"(; empty: all, for which a request about a queue says "all")"};
     case Type::kOptionalNames: return {"LIST", "", "none", "list", ""};
-    case Type::kHostPattern: return {"LIST", "n[1-64]", "all", "hosts", "; empty: all hosts"};
+    case Type::kHostPattern:
+      return {"LIST", "n[1-64]", "all", "hosts", R"(; empty, or "all" in a request: all hosts)"};
     case Type::kHostNames: return {"LIST", "n[1-8]", "default", "hosts", ""};
     case Type::kHostList: return {"LIST", "n[1-4],m1", "", "hosts", ""};
     case Type::kYesNo:
@@ -41,7 +43,7 @@ SettingSyntax syntax_of(SettingType type) {
     case Type::kHostMemory: return {"SIZE", "2G", "none", "size", ", in MiB"};
     case Type::kMemoryLimit:
       return {"SIZE", "4G", "unlimited", "size",
-              R"(, in MiB; no limit: null, 0, or "unlimited" in a request)"};
+              R"(, in MiB; no limit: null, or "unlimited" in a request)"};
     case Type::kTime: return {"TIME", "", "", "time", ""};
     case Type::kRepetition: return {"WHEN", "", "", "string", ""};
     case Type::kGres:

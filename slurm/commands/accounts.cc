@@ -94,6 +94,8 @@ absl::Status apply_settings(const std::vector<Setting>& settings, const AccountT
                             Policy* policy) {
   Association& of = policy->association;
   for (const Setting& setting : settings) {
+    if (setting.value.empty() && (begins_with(setting.key, "Max") || begins_with(setting.key, "Grp")))
+      return absl::InvalidArgumentError(setting.key + " is empty; give a limit, or -1 for none");
     AccountChain above = table.chain(of);
     above.erase(above.begin());
     cli::InheritedQos inherited{allowed_qos(above), default_qos(above)};

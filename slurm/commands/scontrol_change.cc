@@ -14,6 +14,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "common/base/status_macros.h"
+#include "model/settings/setting_syntax.h"
 #include "model/text/words.h"
 #include "frontend/review/review.h"
 #include "frontend/session/caller.h"
@@ -29,7 +30,6 @@
 #include "model/codes/jobs.h"
 #include "model/codes/reasons.h"
 #include "model/codes/site.h"
-#include "model/review/doubtful_values.h"
 #include "model/settings/settings.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
@@ -531,19 +531,17 @@ int update_hosts(const std::string& list, const Settings& settings) {
 
 // ---- queues
 
-// About the empty lists that lift a restriction. A limit of 0 is refused.
-Words doubts_about_partition(const Settings& settings) {
+// An unset variable of a script must not lift a restriction.
+absl::Status check_not_empty(const Setting& given) {
+  if (given.value.find_first_not_of(", ") != std::string::npos) return absl::OkStatus();
   Queue queue;
-  Words doubts;
   for (const RecordSetting& known : settings_of(&queue)) {
-    if (known.type != SettingType::kAllowedNames) continue;
-    for (const Setting& given : settings) {
-      if (!begins_with(known.slurm_keys, given.key)) continue;
-      std::string doubt = cli::doubt_about_value(known.type, known.slurm_keys, given.value);
-      if (!doubt.empty()) doubts.push_back(std::move(doubt));
-    }
+    const bool is_list = known.type == SettingType::kAllowedNames;
+    if ((is_list || is_limit(known.type)) && begins_with(known.slurm_keys, given.key))
+      return absl::InvalidArgumentError(
+          absl::StrCat("the value is empty; give one, or ", is_list ? "ALL" : "UNLIMITED"));
   }
-  return doubts;
+  return absl::OkStatus();
 }
 
 int put_queue(QueueAction action, const std::string& name, Settings settings) {
@@ -552,9 +550,11 @@ int put_queue(QueueAction action, const std::string& name, Settings settings) {
     queue = {};
     queue.queue.name = name;
     if (action == QueueAction::kCreate) queue.queue.hosts = cli::kNoHosts;
-    for (const Setting& setting : settings)
-      if (const absl::Status taken = take_setting(setting, &queue); !taken.ok())
-        return unsupported(setting, std::string(taken.message()));
+    for (const Setting& setting : settings) {
+      absl::Status taken = check_not_empty(setting);
+      if (taken.ok()) taken = take_setting(setting, &queue);
+      if (!taken.ok()) return unsupported(setting, std::string(taken.message()));
+    }
     return 0;
   };
   if (const int code = take_settings(); code != 0) return code;  // which needs no cluster
@@ -572,7 +572,6 @@ int put_queue(QueueAction action, const std::string& name, Settings settings) {
       if (code == 0) code = change(session, call, QueueControl{next, queue.queue, 0});
     if (code != 0) return code;
     review.report();
-    warn_on_terminal(doubts_about_partition(settings));
     return 0;
   });
 }

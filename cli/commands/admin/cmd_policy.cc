@@ -165,7 +165,7 @@ constexpr Kind kKinds[] = {
      "  xce account add lab --user ann,bob --max-running 50\n"
      "  xce account show\n"
      "Once an account exists, users other than root must belong to an account to submit jobs.\n"
-     "A limit of 'zero' allows nothing. 0 means no limit, unlike in a file for 'xce config'.",
+     "A limit of 'zero' allows nothing. 'unlimited' removes a limit, and 0 is refused.",
      []() -> std::vector<Column> {
        return {{"ACCOUNT", Align::kLeft, 30}, {"USER", Align::kLeft, 20},
                {"PARENT", Align::kLeft, 30},  {"SHARES", Align::kRight},
@@ -186,7 +186,7 @@ constexpr Kind kKinds[] = {
     {PolicyKind::kQos, "qos", "qos", "manage qualities of service: show, add, modify, remove",
      "  xce qos add urgent --priority 100 --max-running-per-user 2 --max-time 1h\n"
      "  xce account modify physics --qos normal,urgent\n"
-     "A limit of 'zero' allows nothing. 0 means no limit, unlike in a file for 'xce config'.",
+     "A limit of 'zero' allows nothing. 'unlimited' removes a limit, and 0 is refused.",
      []() -> std::vector<Column> {
        return {
            {"QOS", Align::kLeft, 30}, {"PRIORITY", Align::kRight}, {"LIMITS"}, {"LIMITS PER USER"}};

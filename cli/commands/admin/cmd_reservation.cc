@@ -135,7 +135,7 @@ absl::StatusOr<int> run_delete(const Context& context, const DeleteOptions& opti
       });
 }
 
-// "ann,bob, queue lab, account physics".
+// "ann,bob, account physics, queue lab".
 std::string for_words(const Reservation& reservation) {
   std::string out = absl::StrJoin(reservation.users, ",");
   const auto add = [&out](const char* what, const std::vector<std::string>& names) {
@@ -143,8 +143,8 @@ std::string for_words(const Reservation& reservation) {
       absl::StrAppend(&out, out.empty() ? "" : ", ", what, names.size() == 1 ? " " : "s ",
                       absl::StrJoin(names, ","));
   };
+  add(reservation.user_and_account ? "only in account" : "account", reservation.accounts);
   add("queue", reservation.queues);
-  add("account", reservation.accounts);
   add("not user", reservation.denied_users);
   add("not account", reservation.denied_accounts);
   return out;

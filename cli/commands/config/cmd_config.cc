@@ -17,9 +17,11 @@
 #include "cli/commands/settings/setting_reference.h"
 #include "common/base/files.h"
 #include "common/base/json_parse.h"
+#include "common/calendar/zone_files.h"
 #include "frontend/review/review.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "model/codes/coded_status.h"
+#include "model/codes/rules.h"
 #include "model/text/words.h"
 
 namespace xce::cli {
@@ -37,7 +39,16 @@ absl::StatusOr<ConfigFile> load_config_file(const std::string& path) {
   const bool is_stdin = path == "-";
   const auto text = read_whole_file(is_stdin ? "/dev/stdin" : path, kMaxConfigFileBytes);
   if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
-  return read_config_file(is_stdin ? "(standard input)" : path, *text);
+  ASSIGN_OR_RETURN(ConfigFile file, read_config_file(is_stdin ? "(standard input)" : path, *text));
+  for (Reservation& reservation : file.configuration.reservations) {
+    const std::optional<std::string> rule = zone_rule_of(reservation.time_zone);
+    if (!rule)
+      return absl::InvalidArgumentError(
+          absl::StrCat(file.where(record_key(reservation), "time_zone"), ": ",
+                       code::kInvalidTimeZone(reservation.time_zone).text()));
+    reservation.time_zone = *rule;
+  }
+  return file;
 }
 
 absl::StatusOr<ConfigPage> read_configuration(Session& session) {

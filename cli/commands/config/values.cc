@@ -67,6 +67,13 @@ int64_t read_number(const toml::node& node, int64_t min, int64_t max, const char
 
 constexpr char kOrNone[] = R"(, or "none" for no limit)";
 
+// For the limits that are stored as 0 if there is none.
+template <typename Number>
+Number above_zero(const toml::node& node, Number limit) {
+  if (limit == 0) throw TomlError(node, absl::StrCat("expected a limit above 0", kOrNone));
+  return limit;
+}
+
 uint32_t read_seconds(const toml::node& node, int64_t min) {
   if (node.is_string()) return value_or_throw(node, parse_duration_s(read_text(node)));
   return static_cast<uint32_t>(
@@ -130,7 +137,7 @@ uint64_t read_user_limit(const toml::node& node, bool is_size) {
   // TOML's integers are signed, so the largest limits are strings.
   if (uint64_t large = 0; absl::SimpleAtoi(text, &large) && large > kMaxInt64) return large;
   if (is_size && !text.empty() && !absl::ascii_isdigit(static_cast<unsigned char>(text.back())))
-    return value_or_throw(node, parse_size_bytes(text));
+    return above_zero(node, value_or_throw(node, parse_size_bytes(text)));
   return static_cast<uint64_t>(
       read_number(node, 1, kMaxInt64, is_size ? R"(, a size such as "256M", or "none")" : kOrNone));
 }
@@ -214,7 +221,7 @@ ConfigValue duration_value(uint32_t* seconds) {
 
 ConfigValue time_limit_value(uint32_t* seconds) {
   return {duration_value(seconds).write, [seconds](const toml::node& node) {
-            *seconds = is_no_limit(node) ? 0 : read_seconds(node, 1);
+            *seconds = is_no_limit(node) ? 0 : above_zero(node, read_seconds(node, 1));
           }};
 }
 
@@ -258,7 +265,9 @@ ConfigValue budgets_value(std::vector<TimeBudget>* budgets) {
 ConfigValue memory_limit_value(uint32_t* mb) {
   return {memory_value(mb).write, [mb](const toml::node& node) {
             *mb = 0;
-            if (!is_no_limit(node)) memory_value(mb).read(node);
+            if (is_no_limit(node)) return;
+            memory_value(mb).read(node);
+            above_zero(node, *mb);
           }};
 }
 
@@ -431,6 +440,14 @@ ConfigValue names_value(std::vector<std::string>* field) {
           [field](const toml::node& node) { *field = read_names(node); }};
 }
 
+ConfigValue allowed_names_value(std::vector<std::string>* field) {
+  return {names_value(field).write, [field](const toml::node& node) {
+            *field = read_names(node);
+            if (field->empty())
+              throw TomlError(node, "the list is empty; add a name, or remove the key to allow all");
+          }};
+}
+
 ConfigValue count_value(uint32_t* field, uint32_t min, uint32_t max) {
   return {
       [field] { return *field == 0 ? "" : absl::StrCat(*field); },
@@ -440,6 +457,7 @@ ConfigValue count_value(uint32_t* field, uint32_t min, uint32_t max) {
 ConfigValue host_pattern_value(std::string* pattern) {
   return {text_value(pattern).write, [pattern](const toml::node& node) {
             *pattern = read_host_pattern(node);
+            if (pattern->empty()) throw TomlError(node, R"(expected hosts, or "all")");
             if (*pattern == "all") pattern->clear();
           }};
 }
@@ -463,7 +481,7 @@ ConfigValue setting_value(const RecordSetting& setting) {
     case Type::kText:
     case Type::kName: break;
     case Type::kBillingWeights: return billing_weights_value(setting.value<std::string>());
-    case Type::kAllowedNames:
+    case Type::kAllowedNames: return allowed_names_value(setting.value<Names>());
     case Type::kOptionalNames: return names_value(setting.value<Names>());
     case Type::kHostPattern: return host_pattern_value(setting.value<std::string>());
     case Type::kHostNames: return host_names_value(setting.value<std::string>());

@@ -3,16 +3,12 @@
 #include <cstdint>
 #include <string>
 
-#include "frontend/session/terminal.h"
 #include "model/settings/setting_syntax.h"
 
 namespace xce::cli {
 
 void add_settings(CLI::App* app, const std::shared_ptr<void>& scratch,
                   const RecordSettings& settings, GivenOptions* given) {
-  app->final_callback([scratch, settings, given] {
-    for (const std::string& warning : doubtful_options(*given, settings)) complain(warning);
-  });
   for (const RecordSetting& setting : settings) {
     if (setting.own_command != nullptr) continue;
     const std::string name = option_name(setting);

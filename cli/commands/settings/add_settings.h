@@ -10,7 +10,6 @@
 namespace xce::cli {
 
 // `settings` are those of `scratch`, on which each value is tried while the command line is read.
-// Once it has been read, the warnings of doubtful_options() are printed.
 void add_settings(CLI::App* app, const std::shared_ptr<void>& scratch,
                   const RecordSettings& settings, GivenOptions* given);
 

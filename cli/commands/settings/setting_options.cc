@@ -15,7 +15,6 @@
 #include "common/base/status_macros.h"
 #include "model/accounting/budget.h"
 #include "model/accounting/queue_limits.h"
-#include "model/review/doubtful_values.h"
 #include "model/settings/setting_syntax.h"
 #include "model/text/no_limit.h"
 #include "model/text/parse.h"
@@ -57,7 +56,16 @@ absl::StatusOr<bool> parse_yes_no(const std::string& text) {
   return absl::InvalidArgumentError(absl::StrCat("'", printable(text), "' is not yes or no"));
 }
 
-// In a command, a limit of 0 means no limit, and "zero" allows nothing.
+// 0 allows nothing in files and in sacctmgr, but is stored as no limit, so neither is guessed.
+template <typename Number>
+absl::StatusOr<Number> above_zero(const RecordSetting& setting, absl::StatusOr<Number> limit) {
+  if (!limit.ok() || *limit != 0) return limit;
+  const bool can_be_zero = std::holds_alternative<QuotaLimit>(setting.field);
+  return absl::InvalidArgumentError(
+      absl::StrCat("0 could mean nothing or no limit; write ",
+                   can_be_zero ? "'zero' to allow nothing, or " : "", "'unlimited'"));
+}
+
 absl::Status read_quota(const RecordSetting& setting, const std::string& text) {
   const QuotaLimit to = std::get<QuotaLimit>(setting.field);
   if (text == "zero") {
@@ -66,9 +74,9 @@ absl::Status read_quota(const RecordSetting& setting, const std::string& text) {
   }
   uint32_t limit = 0;
   RETURN_IF_ERROR(setting.type == SettingType::kTimeQuota
-                      ? store(parse_duration_s(text), &limit)
-                      : store(parse_number(text, 0, UINT32_MAX), &limit));
-  set_quota_limit(to.quota, to.field, limit == 0 ? std::nullopt : std::optional(limit));
+                      ? store(above_zero(setting, parse_duration_s(text)), &limit)
+                      : store(above_zero(setting, parse_number(text, 0, UINT32_MAX)), &limit));
+  set_quota_limit(to.quota, to.field, limit);
   return absl::OkStatus();
 }
 
@@ -135,8 +143,7 @@ const RecordSetting* setting_of_option(const RecordSettings& settings, const std
 }
 
 // "gpu:max-running=1,max-gpus=4,debug:none". The other limits and queues stay.
-absl::Status read_queue_limits(const std::string& list, std::vector<QueueQuota>* entries,
-                               std::vector<std::string>* doubts = nullptr) {
+absl::Status read_queue_limits(const std::string& list, std::vector<QueueQuota>* entries) {
   absl::Status invalid = absl::InvalidArgumentError(
       absl::StrCat("invalid list '", printable(list),
                    "'; expected QUEUE:LIMIT=VALUE,... as in gpu:max-running=1, or QUEUE:none"));
@@ -159,8 +166,6 @@ absl::Status read_queue_limits(const std::string& list, std::vector<QueueQuota>*
     if (setting == nullptr || limit.second.empty()) return invalid;
     RETURN_IF_ERROR(read_option(*setting, limit.second));
     add_queue_quota(queue, entries) = entry.quota;
-    if (doubts != nullptr)
-      doubts->push_back(doubt_about_value(setting->type, queue + ":" + limit.first, limit.second));
   }
   return split_commas(list).empty() ? invalid : absl::OkStatus();
 }
@@ -210,6 +215,12 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
     std::visit(ClearField(), setting.field);
     return absl::OkStatus();
   }
+  // An unset variable of a script must not lift a restriction.
+  if (setting.type != Type::kText && text.find_first_not_of(", \t\n") == std::string::npos) {
+    const std::string word = syntax_of(setting.type).reset_word;
+    return absl::InvalidArgumentError(
+        absl::StrCat("must not be empty", word.empty() ? "" : "; give a value, or '" + word + "'"));
+  }
   switch (setting.type) {
     case Type::kText:
     case Type::kName:
@@ -229,12 +240,15 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
       return store(parse_number(text, INT32_MIN, INT32_MAX), setting.value<int32_t>());
     case Type::kCount:
     case Type::kOptionalCount:
-    case Type::kLimit:
       return store(parse_number(text, setting.min, setting.max), setting.value<uint32_t>());
+    case Type::kLimit:
+      return store(above_zero(setting, parse_number(text, setting.min, setting.max)),
+                   setting.value<uint32_t>());
     case Type::kShares:
       setting.value<Association>()->parent_shares = false;
       return store(parse_number(text, 1, UINT32_MAX), &setting.value<Association>()->shares);
     case Type::kTimeLimit:
+      return store(above_zero(setting, parse_duration_s(text)), setting.value<uint32_t>());
     case Type::kDuration:
     case Type::kTimeout: return store(parse_duration_s(text), setting.value<uint32_t>());
     case Type::kQuota:
@@ -242,8 +256,9 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
     case Type::kBudgets: return read_budget_hours(text, setting.value<std::vector<TimeBudget>>());
     case Type::kQueueLimits:
       return read_queue_limits(text, setting.value<std::vector<QueueQuota>>());
-    case Type::kMemory:
-    case Type::kMemoryLimit: return store(parse_small_memory_mb(text), setting.value<uint32_t>());
+    case Type::kMemory: return store(parse_small_memory_mb(text), setting.value<uint32_t>());
+    case Type::kMemoryLimit:
+      return store(above_zero(setting, parse_small_memory_mb(text)), setting.value<uint32_t>());
     case Type::kHostMemory: return store(parse_memory_mb(text), setting.value<uint64_t>());
     case Type::kRepetition: return store(parse_repetition(text), setting.value<Repetition>());
     case Type::kGres: return read_gres(text, setting.min, setting.value<std::vector<Gres>>());
@@ -266,20 +281,6 @@ absl::StatusOr<uint64_t> apply_options(const GivenOptions& given, const RecordSe
     mask |= setting->change;
   }
   return mask;
-}
-
-std::vector<std::string> doubtful_options(const GivenOptions& given,
-                                          const RecordSettings& settings) {
-  std::vector<std::string> warnings;
-  for (const GivenOption& option : given) {
-    const RecordSetting* const setting = setting_of_option(settings, option.name);
-    if (setting == nullptr) continue;
-    warnings.push_back(doubt_about_value(setting->type, option.name, option.text));
-    if (std::vector<QueueQuota> unused; setting->type == SettingType::kQueueLimits)
-      read_queue_limits(option.text, &unused, &warnings).IgnoreError();  // apply_options() tells
-  }
-  warnings.erase(std::remove(warnings.begin(), warnings.end(), ""), warnings.end());
-  return warnings;
 }
 
 }  // namespace xce::cli

@@ -27,15 +27,11 @@ std::string option_help(const RecordSetting& setting);
 
 bool has_option(const GivenOptions& given, const std::string& name);
 
-// InvalidArgument: the text is no value of this setting.
+// InvalidArgument: the text is no value of this setting, as is an empty one or a limit of 0.
 absl::Status read_option(const RecordSetting& setting, const std::string& text);
 // Changes the record that `settings` describe, and returns the mask of what was given. An error
 // names its option.
 absl::StatusOr<uint64_t> apply_options(const GivenOptions& given, const RecordSettings& settings);
-
-// A warning for each value that silently means its opposite: a limit of 0, or an empty list.
-std::vector<std::string> doubtful_options(const GivenOptions& given,
-                                          const RecordSettings& settings);
 
 // Drops the spaces around each name, as in "ann, bob". Refuses a list that has nothing else.
 absl::StatusOr<std::vector<std::string>> trimmed_names(const std::vector<std::string>& names);

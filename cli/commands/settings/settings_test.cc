@@ -14,6 +14,7 @@
 #include "model/configuration/records.h"
 #include "model/json/json.h"
 #include "model/json/settings.h"
+#include "model/settings/setting_syntax.h"
 
 namespace xce::cli {
 namespace {
@@ -146,6 +147,26 @@ TYPED_TEST(SettingsTest, UnlimitedRemovesEveryLimit) {
   }
 }
 
+TYPED_TEST(SettingsTest, AnOptionRefusesAnEmptyValueAndALimitOf0) {
+  for (const RecordSetting& setting : this->settings_) {
+    for (const char* const empty : {"", ",", " "})
+      EXPECT_EQ(read_option(setting, empty).ok(), setting.type == SettingType::kText) << setting.key;
+    if (!is_limit(setting.type)) continue;
+    for (const char* const zero : {"0", "00", "0s", "0:00", "0G"})
+      EXPECT_FALSE(read_option(setting, zero).ok()) << setting.key << " " << zero;
+  }
+}
+
+TEST(Settings, AFileRefusesValuesThatWouldLiftAQueuesRestriction) {
+  Queue queue;
+  for (const ConfigKey& key : keys_of(&queue)) {
+    const char* value = nullptr;
+    if (key.name == "allow_users" || key.name == "hosts") value = "key = []";
+    if (key.name == "max_time") value = "key = '0s'";
+    if (value != nullptr) EXPECT_ANY_THROW(key.value.read(*parse_toml(value).get("key"))) << key.name;
+  }
+}
+
 TEST(Settings, EveryLimitOfAQuotaAndEveryBitOfAMaskHasARow) {
   const auto mask_of = [](auto record) {
     uint64_t mask = 0;
@@ -161,14 +182,13 @@ TEST(Settings, EveryLimitOfAQuotaAndEveryBitOfAMaskHasARow) {
             (1U << std::size(kQuotaFields)) - 1);
 }
 
-TEST(Settings, ZeroKeepsItsMeaningInEachFrontEnd) {
+TEST(Settings, ZeroAllowsNothingInAFileAndInAnAnswer) {
   Qos qos;
   const RecordSettings settings = settings_of(&qos);
   for (const ConfigKey& key : keys_of(&qos))
     if (key.name == "max_cpus") key.value.read(*parse_toml("key = 0").get("key"));
   EXPECT_EQ(quota_limit(qos.all, &Quota::max_cpus), 0U);
-  ASSERT_TRUE(apply_options({{"--max-cpus", "0"}}, settings).ok());
-  EXPECT_EQ(quota_limit(qos.all, &Quota::max_cpus), std::nullopt);
+  EXPECT_FALSE(apply_options({{"--max-cpus", "0"}}, settings).ok());
 
   const Quota answered =
       policy_with("qos", "all", R"({"max_running": "unlimited", "zero_limits": 3})").qos.all;
@@ -184,7 +204,7 @@ TEST(Settings, HelpAndJsonAddTheirOwnSyntaxToTheSchemasDescription) {
               "longest time limit that a job may ask for, such as 8h; or 'unlimited'");
   }
   EXPECT_EQ(json_schemas()["Queue"]["properties"]["max_time_s"]["description"],
-            "longest time limit that a job may ask for, in seconds; no limit: null, 0, or "
+            "longest time limit that a job may ask for, in seconds; no limit: null, or "
             "\"unlimited\" in a request");
 }
 

@@ -45,7 +45,6 @@ class MistakesTest(messages_test.ShellTest):
         for change, warning in {
             f"JobId={job} StdOut='~/o'": "StdOut ~/o: '~' is not expanded",
             f"JobId={job} StartTime=2020-01-01": "the time in StartTime was",
-            "PartitionName=shared AllowGroups=": "AllowGroups is empty, which means 'all'",
         }.items():
             with self.subTest(change):
                 self.assertIn(warning, self.typed(f"scontrol update {change}"))
@@ -116,25 +115,31 @@ class MistakesTest(messages_test.ShellTest):
         self.sh("scancel -n sync; scrontab -r")
         self.assertIn("no crontab", self.sh("scrontab -l", succeeds=False))
 
-    def test_a_limit_of_0_says_that_it_is_none_and_zero_allows_nothing(self) -> None:
+    def test_a_limit_of_0_is_refused_and_zero_allows_nothing(self) -> None:
         self.sh("xce account add lab --max-running 1")
         self.addCleanup(self.sh, "xce account remove lab")
-        said = self.typed("xce account modify lab --max-running 0")
-        self.assertEqual(said.count("--max-running 0 means no limit; write 'zero'"), 1)
-        self.assertIn("account lab: max_running 1 -> unlimited\n", said)
-        self.assertIn("means no limit", self.sh("xce queue modify default --max-running 0"))
-        said = self.sh("xce account add lab --user root --queue-limits default:max-gpus=0")
-        self.addCleanup(self.sh, "xce account remove lab --user root")
-        self.assertIn("default:max-gpus 0 means no limit; write 'zero'", said)
+        for command in (
+            "xce account modify lab --max-running 0",
+            "xce queue modify default --max-time 0s",
+            "xce account add lab --user root --queue-limits default:max-gpus=0",
+            "xce limits set bytes=0",
+        ):
+            self.assertIn("'unlimited'", self.sh(command, succeeds=False))
         said = self.sh("xce account modify lab --max-running zero")
         self.assertEqual(said, "Modified account lab\n")
         self.assertIn("max_running = 0", self.sh("xce config export"))
 
-    def test_an_empty_list_says_that_it_allows_all(self) -> None:
+    def test_an_empty_value_is_refused(self) -> None:
         self.sh("xce queue add closed --allow-groups root")
         self.addCleanup(self.sh, "xce queue remove closed")
-        said = self.sh("xce queue modify closed --allow-groups ''")
-        self.assertIn("--allow-groups is empty, which means 'all'", said)
+        for command in (
+            "xce queue modify closed --allow-groups ''",
+            "scontrol update PartitionName=closed AllowGroups=",
+            "scontrol update PartitionName=closed MaxTime=",
+            "sacctmgr -i add account empty MaxJobs=",
+        ):
+            self.assertIn("empty", self.sh(command, succeeds=False))
+        self.sh("xce queue modify closed --allow-groups all")
         self.assertRegex(self.sh("xce queue show closed"), "For +everybody")
 
     def test_each_front_end_notes_unknown_names_on_a_terminal(self) -> None:
