@@ -37,7 +37,7 @@ struct Flags {
   std::string login_hosts;
   std::string submit_filter;
   int submit_filter_timeout_s = 5;
-  std::string submit_filter_failure = "accept";
+  std::string submit_filter_failure = "reject";
   uint64_t snapshot_log_bytes = uint64_t{64} << 20;
   uint64_t snapshot_trailing = 8192;
   uint64_t history_max_jobs = 0;

@@ -17,6 +17,7 @@
 #include "common/base/flag_values.h"
 #include "common/base/new_file.h"
 #include "common/base/user_database.h"
+#include "frontend/session/exit_code.h"
 #include "model/tls/key_pair.h"
 #include "model/text/words.h"
 
@@ -128,8 +129,8 @@ absl::StatusOr<int> run_issue(const Context& context, const PkiOptions& options)
   return kOk;
 }
 
-// Returns how many listed tokens were revoked, or nothing after a failure, which it reports.
-std::optional<int> revoke_user_tokens(const Context& context, const std::string& user) {
+// Returns how many listed tokens were revoked. It reports a failure.
+absl::StatusOr<int> revoke_user_tokens(const Context& context, const std::string& user) {
   constexpr int kPatienceMs = 2000;
   Connection connection = context.connection;
   if (!connection.deadline_given) connection.deadline_ms = kPatienceMs;
@@ -139,7 +140,7 @@ std::optional<int> revoke_user_tokens(const Context& context, const std::string&
   if (!listed.ok()) {
     complain(absl::StrCat("the user's tokens may still be valid (", listed.status().message(),
                           "); run: xce token revoke --all --user ", printable(user)));
-    return std::nullopt;
+    return listed;
   }
   if (!context.json) print(all_tokens_revoked_text(user, *listed));
   return *listed;
@@ -158,7 +159,7 @@ absl::StatusOr<int> run_revoke(const Context& context, const PkiOptions& options
   // Most users have no certificate of their own, because their host vouches for them.
   const bool has_none = absl::IsNotFound(certificates.status()) && !options.name.empty() &&
                         access((options.dir + "/ca.key").c_str(), R_OK) == 0;
-  std::optional<int> tokens;
+  absl::StatusOr<int> tokens = 0;
   if (role == Role::kUser && (certificates.ok() || has_none))
     tokens = revoke_user_tokens(context, options.name);
   if (has_cluster && recorded.ok() && certificates.ok())
@@ -166,18 +167,19 @@ absl::StatusOr<int> run_revoke(const Context& context, const PkiOptions& options
   if (!recorded.ok())
     complain(absl::StrCat("the controllers have not recorded this revocation (", recorded.message(),
                           "); repeat this command when they are available"));
-  if (tokens.value_or(0) == 0) RETURN_IF_ERROR(certificates.status());
+  if (tokens.ok() && *tokens == 0) RETURN_IF_ERROR(certificates.status());
   const int revoked = certificates.value_or(0);
   const std::string list = options.dir + "/ca.crl";
   Json result = {{"crl", list}, {"revoked", revoked}};
-  if (role == Role::kUser) result["revoked_tokens"] = tokens ? Json(*tokens) : Json();
+  if (role == Role::kUser) result["revoked_tokens"] = tokens.ok() ? Json(*tokens) : Json();
   if (context.json)
     print_json(result);
   else if (revoked != 0)
     print(absl::StrCat(revoked, revoked == 1 ? " certificate" : " certificates", " of ",
                        net::to_string(identity), " revoked: copy ", list,
                        " to each controller, next to ca.crt; no restart is needed\n"));
-  return kOk;
+  recorded.Update(tokens.status());
+  return recorded.ok() ? kOk : exit_code_of(recorded);
 }
 
 }  // namespace
