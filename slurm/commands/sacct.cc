@@ -204,8 +204,10 @@ int read_form(const Given& given, Form* form) {
 // Prints jobs as they come: a year of them needs no memory here.
 class Printer {
  public:
-  Printer(cli::Session& session, const Question& question, Form form, const Facts& facts)
-      : session_(session), question_(question), form_(std::move(form)), facts_(facts) {}
+  Printer(cli::Session& session, const Question& question, Form form, const Facts& facts,
+          JsonPrinter* json)
+      : session_(session), question_(question), form_(std::move(form)), facts_(facts),
+        json_(json) {}
 
   void add(Job job) {
     const bool is_own = job.desired == Desired::kKill && cli::OwnScript::of(job.id);
@@ -233,15 +235,13 @@ class Printer {
     print();
     return status_;
   }
-  const std::vector<JobRow>& json_rows() const { return kept_; }
 
  private:
   void add_tasks(const Job& record) {
     if (!status_.ok() || !takes(question_, record)) return;
-    std::vector<Job> tasks = {record};
-    status_ = split_arrays(session_, &tasks);
-    if (!status_.ok()) return;
-    for (Job& task : tasks) add(std::move(task));
+    const absl::StatusOr<RecordTasks> tasks = read_tasks(session_, record);
+    status_ = tasks.status();
+    for (size_t i = 0; status_.ok() && i < tasks->size(); ++i) add(tasks->at(i));
   }
 
   void print() {
@@ -272,10 +272,7 @@ class Printer {
             "warning: --whole-hetjob has no effect; -j ID selects all parts of a heterogeneous "
             "job, and -j ID+N one part");
     }
-    if (form_.json) {
-      kept_.insert(kept_.end(), rows.begin(), rows.end());
-      return;
-    }
+    if (json_ != nullptr) return json_->add(json::accounted_jobs_content(rows, json_->version()));
     cli::print(render(form_.columns, rows, form_.look));
     form_.look.header = form_.look.rule = false;
   }
@@ -284,8 +281,8 @@ class Printer {
   const Question& question_;
   Form form_;
   const Facts& facts_;
+  JsonPrinter* const json_;  // null: a table
   std::vector<Job> jobs_;
-  std::vector<JobRow> kept_;  // of a JSON document
   absl::Status status_;
 };
 
@@ -393,12 +390,16 @@ int run(const Given& given) {
   if (given.has("units")) facts->unit = given.text("units")[0];
   if (given.has("batch-script")) return show_body(**session, question, true);
   if (given.has("env-vars")) return show_body(**session, question, false);
-  Printer printer(**session, question, std::move(form), *facts);
+  std::optional<JsonPrinter> json;
+  if (form.json) {
+    auto opened = JsonPrinter::open(**session, given, "sacct");
+    if (!opened.ok()) return complain(kCall, opened.status());
+    json = *std::move(opened);
+    json->add(json::accounted_jobs_content({}, json->version()));  // sets the subject
+  }
+  Printer printer(**session, question, std::move(form), *facts, json ? &*json : nullptr);
   const absl::Status status = show(**session, question, &*facts, &printer);
-  if (status.ok() && wants_json(given))
-    return print_json(**session, given, "sacct", [&printer](int version) {
-      return json::accounted_jobs_content(printer.json_rows(), version);
-    });
+  if (status.ok() && json) json->finish();
   return status.ok() ? 0 : complain(kCall, status);
 }
 

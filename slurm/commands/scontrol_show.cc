@@ -80,6 +80,19 @@ absl::Status share_array_ids(cli::Session& session, std::vector<Job>* jobs) {
   return absl::OkStatus();
 }
 
+absl::Status keep_tasks_with_index(cli::Session& session, uint32_t index, std::vector<Job>* jobs) {
+  for (const Job& record : std::exchange(*jobs, {})) {
+    if (record.array_id == 0) continue;
+    ASSIGN_OR_RETURN(const RecordTasks tasks, read_tasks(session, record));
+    for (size_t i = 0; i < tasks.size(); ++i) {
+      Job task = tasks.at(i);
+      if (task.array_index > index) break;
+      if (task.array_index == index) jobs->push_back(std::move(task));
+    }
+  }
+  return absl::OkStatus();
+}
+
 int show_jobs(const Request& request) {
   // Job 0 stands for every job, and "0_3" for task 3 of every array.
   uint32_t index = 0;
@@ -92,13 +105,7 @@ int show_jobs(const Request& request) {
   const auto keep = [&](const Job& job) { jobs.push_back(job); };
   if (refs.ok()) status = read_jobs(request.session, {}, *refs, false, keep, &missing);
   if (missing != 0) status = absl::NotFoundError(kNoJob);
-  if (status.ok() && by_index) {
-    status = split_arrays(request.session, &jobs);
-    const auto other = [index](const Job& job) {
-      return job.array_id == 0 || job.array_index != index;
-    };
-    jobs.erase(std::remove_if(jobs.begin(), jobs.end(), other), jobs.end());
-  }
+  if (status.ok() && by_index) status = keep_tasks_with_index(request.session, index, &jobs);
   Facts facts = request.facts;
   if (status.ok()) {
     facts.array_heirs = find_array_heirs(jobs, *refs);

@@ -230,9 +230,8 @@ absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& que
   forget_cancelled_tasks(&jobs);
   RETURN_IF_ERROR(explain_tasks_behind_epilogs(session, facts, &jobs));
   RETURN_IF_ERROR(estimate_nodes(session, &jobs));
-  if (question.one_a_task) {
-    RETURN_IF_ERROR(split_arrays(session, &jobs));
-  } else if (lists_whole_arrays(question)) {
+  if (question.one_a_task) return jobs;
+  if (lists_whole_arrays(question)) {
     RETURN_IF_ERROR(join_under_array_ids(session, question, &jobs));
   } else {
     join_arrays(&jobs);
@@ -245,6 +244,24 @@ std::vector<StepRef> with_step_numbers(std::vector<StepRef> refs) {
   for (StepRef& ref : refs)
     if (!ref.step.empty() && !absl::ascii_isdigit(ref.step[0])) ref.step = "0";
   return refs;
+}
+
+// Prints one line per task, as the lines are made.
+int print_tasks(cli::Session& session, const Question& question, Facts* facts,
+                const std::vector<JobRow>& rows) {
+  const auto records = read_task_rows(session, rows);
+  if (!records.ok()) return complain(kCall, records.status());
+  const auto print_pages = [&](std::vector<Column<JobRow>> columns) {
+    bool header = question.header;
+    fit_to_all_tasks(*records, header, &columns);
+    each_page_of_tasks(*records, question.sort, facts, [&](const std::vector<JobRow>& page) {
+      cli::print(render_listing(columns, page, std::exchange(header, false)));
+    });
+    return std::string();
+  };
+  std::vector<JobRow> none;  // so that it only checks the order and the format
+  return print_rows_with(queue_fields(), question.spelling, question.format, question.sort, facts,
+                         &none, print_pages);
 }
 
 int show(cli::Session& session, const Given& given, const Question& question) {
@@ -287,8 +304,9 @@ int show(cli::Session& session, const Given& given, const Question& question) {
   }
   if (question.only_states)
     for (JobRow& row : rows) row.job.spec.array_limit = 0;  // "17_[2-9]", without "%2"
-  if (question.json) return print_squeue_json(session, given, rows);
+  if (question.json) return print_squeue_json(session, given, rows, &*facts);
   if (question.date) cli::print(date_line(facts->now_ms));
+  if (question.one_a_task && !question.steps) return print_tasks(session, question, &*facts, rows);
   return print_listing(question.steps ? step_fields() : queue_fields(),
                        question.spelling, question.format, question.sort, question.header, &*facts,
                        &rows);

@@ -152,6 +152,11 @@ std::vector<Asked> by_beginnings(std::string_view format) {
   return all;
 }
 
+size_t width_needed(const Asked& column, const std::string& text) {
+  if (column.width == kWidest) return cli::text_width(cli::printable(text));
+  return column.job_ids && column.width > 0 ? width_for_job_id(text, column.width) : 0;
+}
+
 std::string lay_out(const std::vector<Asked>& columns,
                     const std::vector<std::vector<std::string>>& rows, const Look& look) {
   std::vector<std::vector<std::string>> cells;
@@ -161,10 +166,7 @@ std::string lay_out(const std::vector<Asked>& columns,
     cells.emplace_back();
     for (size_t i = 0; i < columns.size(); ++i) {
       cells.back().push_back(cli::printable(row[i]));
-      if (columns[i].width == kWidest)
-        widths[i] = std::max(widths[i], cli::text_width(cells.back()[i]));
-      else if (columns[i].job_ids && columns[i].width > 0)
-        widths[i] = std::max(widths[i], width_for_job_id(cells.back()[i], columns[i].width));
+      widths[i] = std::max(widths[i], width_needed(columns[i], row[i]));
     }
   }
   std::string out;
@@ -216,15 +218,19 @@ std::vector<Order> order_of(std::string_view sort) {
 
 bool is_before(std::string_view a, std::string_view b) { return compare(a, b) < 0; }
 
+int compare_keys(const std::vector<std::string>& a, const std::vector<std::string>& b,
+                 const std::vector<Order>& order) {
+  for (size_t i = 0; i < order.size(); ++i)
+    if (const int c = compare(a[i], b[i]); c != 0) return order[i].descending ? -c : c;
+  return 0;
+}
+
 std::vector<size_t> sorted_places(const std::vector<std::vector<std::string>>& keys,
                                   const std::vector<Order>& order) {
   std::vector<size_t> places(keys.size());
   std::iota(places.begin(), places.end(), size_t{0});
   std::stable_sort(places.begin(), places.end(), [&](size_t a, size_t b) {
-    for (size_t i = 0; i < order.size(); ++i)
-      if (const int c = compare(keys[a][i], keys[b][i]); c != 0)
-        return order[i].descending ? c > 0 : c < 0;
-    return false;
+    return compare_keys(keys[a], keys[b], order) < 0;
   });
   return places;
 }

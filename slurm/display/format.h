@@ -67,6 +67,9 @@ struct Look {
 std::string lay_out(const std::vector<Asked>& columns,
                     const std::vector<std::vector<std::string>>& rows, const Look& look);
 
+// The width to which a column grows for this text; 0 if it does not.
+size_t width_needed(const Asked& column, const std::string& text);
+
 bool shows_job_ids(std::string_view field_name);
 bool same_name(std::string_view a, std::string_view b);               // without case
 bool begins_with(std::string_view name, std::string_view beginning);  // the same
@@ -169,6 +172,9 @@ struct Order {
 std::vector<Order> order_of(std::string_view sort);
 // Numbers within texts count as numbers: 17_9 is before 17_10.
 bool is_before(std::string_view a, std::string_view b);
+// Less than 0: the row with the keys `a` comes first.
+int compare_keys(const std::vector<std::string>& a, const std::vector<std::string>& b,
+                 const std::vector<Order>& order);
 // The places of rows in the order that their keys have, column by column.
 std::vector<size_t> sorted_places(const std::vector<std::vector<std::string>>& keys,
                                   const std::vector<Order>& order);

@@ -57,17 +57,6 @@ std::vector<std::string> reported_command(const Given& given, std::string_view c
   return words;
 }
 
-absl::StatusOr<json::Content> states_of_tasks(cli::Session& session,
-                                              const std::vector<JobRow>& rows, int version) {
-  std::vector<JobRow> each;
-  for (const JobRow& row : rows) {
-    std::vector<Job> tasks = {row.job};
-    RETURN_IF_ERROR(split_arrays(session, &tasks));
-    for (Job& task : tasks) each.emplace_back(row).job = std::move(task);
-  }
-  return json::job_states_content(each, version);
-}
-
 // A group has one value for each key, so its hosts must agree in more than the format's columns.
 std::vector<HostRow> groups_of_equal_hosts(std::vector<HostRow> rows,
                                            std::vector<Column<HostRow>> columns, bool exact) {
@@ -103,33 +92,66 @@ std::optional<int> check_json_option(const Given& given) {
   return 0;
 }
 
+absl::StatusOr<JsonPrinter> JsonPrinter::open(cli::Session& session, const Given& given,
+                                              const char* command) {
+  JsonPrinter printer;
+  ASSIGN_OR_RETURN(printer.document_, new_document(session, given));
+  printer.document_.command = reported_command(given, command);
+  printer.is_squeue_ = std::string_view(command) == "squeue";
+  return printer;
+}
+
+void JsonPrinter::add(const json::Content& part) {
+  document_.content.subject = part.subject;
+  if (part.items.empty()) return;
+  std::string before = ",";
+  if (!tail_) {
+    json::DocumentEnds ends = json::document_ends(document_);
+    before = std::move(ends.head);
+    tail_ = std::move(ends.tail);
+  }
+  cli::print(json::indented(before + part.items, &depth_));
+}
+
+void JsonPrinter::finish() {
+  if (tail_) return cli::print(json::indented(*tail_, &depth_) + "\n");
+  const json::Subject subject = document_.content.subject;
+  if (is_squeue_ && subject == json::Subject::kJobs)
+    document_.warnings.push_back({"Zero jobs to dump", ""});
+  if (subject == json::Subject::kNodes || subject == json::Subject::kPartitions)
+    document_.warnings.push_back({"The query found nothing", ""});
+  cli::print(json::indented(json::document_text(document_)) + "\n");
+}
+
 int print_json(cli::Session& session, const Given& given, const char* command,
                const MakeContent& make) {
-  absl::StatusOr<json::Document> document = new_document(session, given);
-  absl::StatusOr<json::Content> content =
-      document.ok() ? make(document->version) : document.status();
+  absl::StatusOr<JsonPrinter> printer = JsonPrinter::open(session, given, command);
+  const absl::StatusOr<json::Content> content =
+      printer.ok() ? make(printer->version()) : printer.status();
   if (!content.ok()) return complain(std::string(content.status().message()));
-  document->command = reported_command(given, command);
-  document->content = *std::move(content);
-  if (std::string_view(command) == "squeue" && document->content.subject == json::Subject::kJobs &&
-      document->content.items.empty()) {
-    document->warnings.push_back({"Zero jobs to dump", ""});
-  }
-  const json::Subject subject = document->content.subject;
-  if ((subject == json::Subject::kNodes || subject == json::Subject::kPartitions) &&
-      document->content.items.empty()) {
-    document->warnings.push_back({"The query found nothing", ""});
-  }
-  cli::print(json::indented(json::document_text(*document)) + "\n");
+  printer->add(*content);
+  printer->finish();
   return 0;
 }
 
-int print_squeue_json(cli::Session& session, const Given& given, const std::vector<JobRow>& rows) {
-  return print_json(session, given, "squeue", [&](int version) -> absl::StatusOr<json::Content> {
-    if (given.has("only-job-state")) return states_of_tasks(session, rows, version);
-    return given.has("steps") ? json::steps_content(rows, version)
-                              : json::jobs_content(rows, version);
+int print_squeue_json(cli::Session& session, const Given& given, const std::vector<JobRow>& rows,
+                      Facts* facts) {
+  const bool only_states = given.has("only-job-state");
+  const auto content = only_states          ? json::job_states_content
+                       : given.has("steps") ? json::steps_content
+                                            : json::jobs_content;
+  if (!only_states && !given.has("array"))
+    return print_json(session, given, "squeue",
+                      [&](int version) { return content(rows, version); });
+  absl::StatusOr<JsonPrinter> printer = JsonPrinter::open(session, given, "squeue");
+  const absl::StatusOr<std::vector<TaskRows>> tasks =
+      printer.ok() ? read_task_rows(session, rows) : printer.status();
+  if (!tasks.ok()) return complain(std::string(tasks.status().message()));
+  each_page_of_tasks(*tasks, "", facts, [&](const std::vector<JobRow>& page) {
+    printer->add(content(page, printer->version()));
   });
+  printer->finish();
+  return 0;
 }
 
 int print_sinfo_json(cli::Session& session, const Given& given, const std::vector<HostRow>& rows,

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <numeric>
 #include <set>
 #include <utility>
 
@@ -288,25 +289,26 @@ absl::Status estimate_nodes(cli::Session& session, std::vector<Job>* jobs) {
   return absl::OkStatus();
 }
 
-absl::Status split_arrays(cli::Session& session, std::vector<Job>* jobs) {
-  std::vector<Job> out;
-  std::vector<JobId> unknown;  // lists tell the indices of an array's first tasks alone
-  for (const Job& job : *jobs) {
-    const uint32_t known = job.tasks == 1 ? 1 : job.indices->size() - job.indices_at;
-    for (uint32_t i = 0; i < job.tasks; ++i) {
-      if (i < known)
-        out.push_back(job.tasks == 1 ? job : part_of(job, job.id + i, 1));
-      else
-        unknown.push_back(job.id + i);
-    }
-  }
-  RETURN_IF_ERROR(for_ids(unknown, [&](std::vector<JobId> some) {
+absl::StatusOr<RecordTasks> read_tasks(cli::Session& session, const Job& record) {
+  RecordTasks tasks(record);
+  std::vector<JobId> unnamed(record.tasks - tasks.size());
+  std::iota(unnamed.begin(), unnamed.end(), record.id + tasks.size());
+  RETURN_IF_ERROR(for_ids(unnamed, [&](std::vector<JobId> some) {
     JobFilter filter;
     filter.ids = std::move(some);
-    return session.all_jobs(filter, [&](const Job& job) { return out.push_back(job), true; });
+    return session.all_jobs(filter, [&](const Job& task) { return tasks.add(task), true; });
   }));
-  *jobs = std::move(out);
-  return absl::OkStatus();
+  return tasks;
+}
+
+absl::StatusOr<std::vector<TaskRows>> read_task_rows(cli::Session& session,
+                                                     const std::vector<JobRow>& rows) {
+  std::vector<TaskRows> all;
+  for (const JobRow& row : rows) {
+    ASSIGN_OR_RETURN(RecordTasks tasks, read_tasks(session, row.job));
+    all.push_back({row, std::move(tasks)});
+  }
+  return all;
 }
 
 absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& question,

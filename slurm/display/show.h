@@ -15,6 +15,7 @@
 #include "slurm/command.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/rows.h"
+#include "slurm/display/task_rows.h"
 
 namespace xce::slurm {
 
@@ -73,8 +74,10 @@ bool names_step_of(const JobRow& row, const StepRef& ref);
 // Raises JobSpec::nodes of pending jobs to the least number of hosts that can hold their tasks.
 absl::Status estimate_nodes(cli::Session& session, std::vector<Job>* jobs);
 
-// One job for each task that waits.
-absl::Status split_arrays(cli::Session& session, std::vector<Job>* jobs);
+// The tasks that a listed record stands for.
+absl::StatusOr<RecordTasks> read_tasks(cli::Session& session, const Job& record);
+absl::StatusOr<std::vector<TaskRows>> read_task_rows(cli::Session& session,
+                                                     const std::vector<JobRow>& rows);
 
 // What the active scheduler answers to a question of docs/reference/c-api.md.
 // An error begins with `what`, unless that is empty.

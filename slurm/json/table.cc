@@ -187,9 +187,10 @@ TableBase::Layout TableBase::lay_out(int version) const {
   return out;
 }
 
-std::string indented(std::string_view compact) {
+std::string indented(std::string_view compact, size_t* open) {
   std::string out;
-  size_t depth = 0;
+  size_t own_depth = 0;
+  size_t& depth = open != nullptr ? *open : own_depth;
   const auto new_line = [&] { out.append(1, '\n').append(2 * depth, ' '); };
   for (size_t at = 0; at < compact.size(); ++at) {
     const char c = compact[at];

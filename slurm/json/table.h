@@ -167,7 +167,8 @@ class Table : public TableBase {
 };
 
 // The same JSON text with one value per line.
-std::string indented(std::string_view compact);
+// For a text in parts, `open` carries the number of open brackets from one to the next.
+std::string indented(std::string_view compact, size_t* open = nullptr);
 
 }  // namespace xce::slurm::json
 

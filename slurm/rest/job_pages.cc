@@ -98,7 +98,10 @@ absl::Status split_into_tasks(Call& call, client::JobPage* page) {
     *large = part_of(*large, large->id, 1);
     page->jobs.erase(large + 1, page->jobs.end());
   }
-  RETURN_IF_ERROR(split_arrays(call.session(), &page->jobs));
+  for (const Job& record : std::exchange(page->jobs, {})) {
+    ASSIGN_OR_RETURN(const RecordTasks all, read_tasks(call.session(), record));
+    for (size_t i = 0; i < all.size(); ++i) page->jobs.push_back(all.at(i));
+  }
   std::sort(page->jobs.begin(), page->jobs.end(),
             [](const Job& a, const Job& b) { return a.id < b.id; });
   return absl::OkStatus();
