@@ -120,54 +120,54 @@ class ClientTest(ClusterTest):
         self.assertEqual(self.client.output(job_id), f"xce: job {job_id} ran out of memory\n")
 
     def test_wait_times_out_and_cancel_ends_a_whole_array(self):
-        first = self.client.submit(["true"], array="0-2", hold=True)
-        self.assertRaises(TimeoutError, self.client.wait, first, 0.01)
-        self.assertEqual(self.client.output(first), "")
-        self.client.cancel(first + 1)
-        self.assertEqual([job.state for job in self.client.jobs(array_id=first)][1], "KILLED")
-        self.client.cancel(first, whole_array=True)
-        jobs = self.client.wait_all([first + 2, first], TIMEOUT_S)
+        array = self.client.submit(["true"], array="0-2", hold=True)
+        self.assertRaises(TimeoutError, self.client.wait, array, 0.01)
+        self.assertEqual(self.client.output(array), "")
+        self.client.cancel(array + 2)
+        self.assertEqual([job.state for job in self.client.jobs(array_id=array)][1], "KILLED")
+        self.client.cancel(array, whole_array=True)
+        jobs = self.client.wait_all([array + 3, array], TIMEOUT_S)
         self.assertEqual(
-            [(j.id, j.state) for j in jobs], [(first + 2, "KILLED"), (first, "KILLED")]
+            [(j.id, j.state) for j in jobs], [(array + 3, "KILLED"), (array + 1, "KILLED")]
         )
-        self.assertEqual(list(self.client.follow(first)), [])
+        self.assertEqual(list(self.client.follow(array)), [])
 
     def test_an_array_id_stands_for_all_tasks(self):
         script = (
             "echo $XCE_ARRAY_INDEX; [ $XCE_ARRAY_INDEX = 1 ] || exit 0; "
             "until [ -e gate ]; do sleep 0.01; done; exit 3"
         )
-        first = self.client.submit(["sh", "-c", script], array="0-2", work_dir=self.scratch)
+        array = self.client.submit(["sh", "-c", script], array="0-2", work_dir=self.scratch)
         self.addCleanup(self.cluster.end_jobs)
-        lines = self.client.follow(first)
+        lines = self.client.follow(array)
         self.assertEqual([next(lines), next(lines)], ["0\n", "1\n"])
-        self.assertEqual(self.client.wait(first + 2, TIMEOUT_S).state, "COMPLETED")
-        self.assertRaisesRegex(TimeoutError, f"array {first} ", self.client.wait, first, 0.01)
-        self.assertFalse(self.client.job(first).ended)
-        self.assertFalse(self.client.job(first + 2, whole_array=True).ended)
-        self.assertEqual(self.client.wait(first, TIMEOUT_S, whole_array=False).state, "COMPLETED")
+        self.assertEqual(self.client.wait(array + 3, TIMEOUT_S).state, "COMPLETED")
+        self.assertRaisesRegex(TimeoutError, f"array {array} ", self.client.wait, array, 0.01)
+        self.assertFalse(self.client.job(array).ended)
+        self.assertFalse(self.client.job(array + 3, whole_array=True).ended)
+        self.assertEqual(self.client.wait(array, TIMEOUT_S, whole_array=False).state, "COMPLETED")
         (self.scratch / "gate").touch()
-        job = self.client.wait(first, TIMEOUT_S)
+        job = self.client.wait(array, TIMEOUT_S)
         self.assertEqual((job.state, job.exit_code, job.array_index), ("FAILED", 3, 1))
-        self.assertEqual(self.client.wait(first, timeout=0), job)
-        self.assertEqual(self.client.job(first), job)
+        self.assertEqual(self.client.wait(array, timeout=0), job)
+        self.assertEqual(self.client.job(array), job)
         self.assertEqual(list(lines), ["2\n"])
-        self.assertEqual(self.client.output(first), "0\n1\n2\n")
-        self.assertEqual(self.client.output(first, whole_array=False), "0\n")
+        self.assertEqual(self.client.output(array), "0\n1\n2\n")
+        self.assertEqual(self.client.output(array, whole_array=False), "0\n")
 
     def test_an_array_has_completed_when_all_its_tasks_have(self):
-        first = self.client.submit(["true"], array="0-9")
-        job = self.client.wait(first, TIMEOUT_S)
-        self.assertEqual((job.id, job.state), (first, "COMPLETED"))
-        self.assertEqual(self.client.jobs("active", array_id=first), [])
+        array = self.client.submit(["true"], array="0-9")
+        job = self.client.wait(array, TIMEOUT_S)
+        self.assertEqual((job.id, job.state), (array + 1, "COMPLETED"))
+        self.assertEqual(self.client.jobs("active", array_id=array), [])
 
     def test_cancelling_an_array_id_kills_all_tasks(self):
-        first = self.client.submit(["true"], array="0-3", hold=True)
-        self.client.cancel(first, whole_array=False)
-        self.client.cancel(first + 1)
-        self.assertEqual(sum(job.tasks for job in self.client.jobs("HELD", array_id=first)), 2)
-        self.client.cancel(first)
-        self.assertEqual(self.client.jobs("active", array_id=first), [])
+        array = self.client.submit(["true"], array="0-3", hold=True)
+        self.client.cancel(array, whole_array=False)
+        self.client.cancel(array + 2)
+        self.assertEqual(sum(job.tasks for job in self.client.jobs("HELD", array_id=array)), 2)
+        self.client.cancel(array)
+        self.assertEqual(self.client.jobs("active", array_id=array), [])
 
     def test_without_a_cluster_the_error_ends_with_advice(self):
         [address] = free_addresses(1)

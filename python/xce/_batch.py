@@ -40,6 +40,7 @@ class Batch:
         self.submit_key: str = manifest["submit_key"]
         self.sizes: list[int] = manifest["sizes"]  # calls per task
         self.array_id: int | None = None  # if the tasks are one array
+        self.task_ids = range(0)  # of that array
         self._lock = threading.RLock()  # garbage collection releases results on any thread
         self._unreleased = len(self.sizes) * (1 if self.keyed else 2)
         if not self.keyed:

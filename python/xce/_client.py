@@ -32,9 +32,8 @@ class Client:
     A request that the cluster has not answered in `timeout` seconds raises Error. `wait`,
     `wait_all` and `follow` keep waiting through outages instead.
 
-    An array has the ID of its first task. As in the `xce` command, that ID means the whole array.
-    With `whole_array=False` it means only the first task, and with `whole_array=True` the ID of
-    any task means its whole array.
+    An array's ID means the whole array, and with `whole_array=False` only its first task. With
+    `whole_array=True` the ID of any task means its whole array.
     """
 
     def __init__(self, timeout: float = 30) -> None:
@@ -110,7 +109,7 @@ class Client:
         For an array, returns an unfinished task, or else an unsuccessful one, or else the first.
         """
         job = self._job(job_id, self._timeout_s)
-        if array_id := _array_meant(job, whole_array):
+        if array_id := _array_meant(job_id, job, whole_array):
             return self._job(self._deciding_task(array_id, self._timeout_s).id, self._timeout_s)
         return job
 
@@ -132,9 +131,11 @@ class Client:
     ) -> list[JobInfo]:
         """Waits until all of these jobs or arrays have ended, and returns them in that order."""
         end = math.inf if timeout is None else time.monotonic() + timeout
-        jobs = self._wait_until(list(job_ids), _has_ended, timeout)
-        for i, job in enumerate(jobs):
-            if array_id := _array_meant(job, whole_array):
+        ids = _checked_ids(job_ids)
+        firsts = self._first_tasks(ids, end)
+        jobs = self._wait_until([firsts.get(each, each) for each in ids], _has_ended, timeout, end)
+        for i, (job_id, job) in enumerate(zip(ids, jobs)):
+            if array_id := _array_meant(job_id, job, whole_array):
                 try:
                     jobs[i] = self._wait_for_array(array_id, end)
                 except (TimeoutError, Error) as error:
@@ -150,7 +151,7 @@ class Client:
         arrays = set(job_ids if whole_array else ())
         if whole_array is None:
             rows = self._connection.rows_of(job_ids, self._timeout_s)
-            arrays = {row["id"] for row in rows if row["id"] == row["array_id"]}
+            arrays = {row["array_id"] for row in rows} & set(job_ids)
         self._connection.kill(sorted(arrays), self._timeout_s, whole_array=True)
         self._connection.kill([each for each in job_ids if each not in arrays], self._timeout_s)
 
@@ -188,11 +189,25 @@ class Client:
     def _job(self, job_id: int, patience_s: float) -> JobInfo:
         return job_info(self._connection.call("jobinfo", patience_s, id=job_id))
 
+    def _first_tasks(self, ids: list[int], end: float) -> dict[int, int]:
+        """Maps those IDs that are of arrays to the IDs of their first tasks."""
+        named = set(ids)
+        firsts: dict[int, int] = {}
+        try:
+            for row in self._connection.rows_of(ids, max(_MIN_PATIENCE_S, end - time.monotonic())):
+                if row["array_id"] in named and row["id"] <= row["array_id"] + 1:
+                    firsts.setdefault(row["array_id"], row["id"])
+        except Error as error:
+            if not is_transient(error):
+                raise
+            raise TimeoutError(f"job {ids[0]} is not known to have ended: {error}") from None
+        return firsts
+
     def _jobs_meant(
         self, job_id: int, whole_array: bool | None, patience_s: float
     ) -> list[JobInfo]:
         job = self._job(job_id, patience_s)
-        if array_id := _array_meant(job, whole_array):
+        if array_id := _array_meant(job_id, job, whole_array):
             rows = self._connection.rows("joblist", patience_s, array_id=array_id)
             return [job_info(row) for row in rows]
         return [dataclasses.replace(job, tasks=1)]
@@ -237,15 +252,17 @@ class Client:
                 return
 
     def _wait_until(
-        self, ids: list[int], reached: Callable[[JobInfo], bool], timeout_s: float | None
+        self,
+        ids: list[int],
+        reached: Callable[[JobInfo], bool],
+        timeout_s: float | None,
+        end: float | None = None,
     ) -> list[JobInfo]:
         if not self._finalizer.alive:
             raise Error("the connection is closed", "ECANCELED")
-        end = math.inf if timeout_s is None else time.monotonic() + timeout_s
+        if end is None:
+            end = math.inf if timeout_s is None else time.monotonic() + timeout_s
         wanted = dict.fromkeys(ids)
-        for job_id in wanted:
-            if not isinstance(job_id, int) or not 0 < job_id < 2**63:
-                raise ValueError(f"invalid job ID {job_id!r}")
         found: dict[int, JobInfo] = {}
         if end - time.monotonic() < 1:  # too short for a subscription: a finished job still counts
             current = map(job_info, self._connection.rows_of(list(wanted), self._timeout_s))
@@ -286,9 +303,17 @@ def _timestamp(moment: datetime.date | None) -> str | None:
     return moment.astimezone(datetime.timezone.utc).isoformat(timespec="milliseconds")
 
 
-def _array_meant(job: JobInfo, whole_array: bool | None) -> int | None:
-    """Returns the ID of the array that the job's ID stands for, if any."""
-    whole = job.id == job.array_id if whole_array is None else whole_array
+def _checked_ids(job_ids: Iterable[int]) -> list[int]:
+    ids = list(job_ids)
+    for job_id in ids:
+        if not isinstance(job_id, int) or not 0 < job_id < 2**63:
+            raise ValueError(f"invalid job ID {job_id!r}")
+    return ids
+
+
+def _array_meant(job_id: int, job: JobInfo, whole_array: bool | None) -> int | None:
+    """Returns the ID of the array that `job_id`, which found `job`, stands for, if any."""
+    whole = job_id == job.array_id if whole_array is None else whole_array
     return job.array_id if whole else None
 
 

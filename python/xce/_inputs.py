@@ -73,12 +73,12 @@ class Inputs:
         for batch, jobs in batches.items():
             kind = "afterok" if single_call and max(batch.sizes) == 1 else "afterany"
             awaited = {job.id for job in jobs if not job.done() or has_failed(job)}
-            first = batch.array_id or 0
-            array = set(range(first, first + len(batch.sizes))) if first and awaited else set()
+            array_id = batch.array_id or 0
+            array = set(batch.task_ids) if awaited else set()
             if {job.id for job in jobs} == array:
-                found.append(_on_job(kind, first))
+                found.append(_on_job(kind, array_id))
             elif len(awaited) > _MAX_TASKS_OF_AN_ARRAY and awaited <= array:
-                found.append(_on_job("afterany", first))
+                found.append(_on_job("afterany", array_id))
             else:
                 found += [_on_task(kind, job_id) for job_id in sorted(awaited)]
         return found
@@ -95,7 +95,7 @@ def resolve(request: Mapping[str, Any], more: Iterable[dict[str, Any]] = ()) -> 
             if isinstance(job, Job) and kind != "aftercorr":
                 found.append(_on_task(kind, job.id) if job._stored else _on_job(kind, job.id))
             else:
-                found.append(_on_job(kind, getattr(job, "id", job)))
+                found.append(_on_job(kind, _array_or_job_id(job)))
     if needed := list(more):
         if fields.get("any_dependency"):
             raise ValueError("a call with futures as arguments cannot have any_dependency")
@@ -105,12 +105,20 @@ def resolve(request: Mapping[str, Any], more: Iterable[dict[str, Any]] = ()) -> 
     return fields
 
 
+def _array_or_job_id(job: Any) -> Any:
+    """The future of a map's first task stands for its array."""
+    if not isinstance(job, Job):
+        return getattr(job, "id", job)
+    batch = job._stored.batch if job._stored else None
+    return batch.array_id if batch and batch.array_id and job.id == batch.task_ids[0] else job.id
+
+
 def _on_job(kind: str, job_id: int) -> dict[str, Any]:
     return {"kind": kind, "job_id": job_id}
 
 
 def _on_task(kind: str, job_id: int) -> dict[str, Any]:
-    """An array has the ID of its first task."""
+    """The first task of an array from before release 0.8 has the ID of its array."""
     return {**_on_job(kind, job_id), "one_task": True}
 
 

@@ -138,10 +138,14 @@ class Session:
             inline = ((i, task.submit_inline(replaces=False)) for i, task in enumerate(tasks))
             ids = {index: job_id for index, job_id in inline if job_id is not None}
         if indices := [index for index in range(len(tasks)) if index not in ids]:
-            first_id = batch.recorded_id() or batch.submit(
+            made_id = batch.recorded_id() or batch.submit(
                 self.connection, submission.from_folder(indices)
             )
-            batch.array_id = None if ids or len(tasks) == 1 else first_id
+            first_id = made_id
+            if len(tasks) > 1:
+                first_id = next(self.connection.rows_of([made_id]), {"id": made_id})["id"]
+                if not ids:
+                    batch.array_id, batch.task_ids = made_id, range(first_id, first_id + len(tasks))
             ids.update((index, job_id) for job_id, index in enumerate(indices, first_id))
         return self.tracker.track((ids[index], task) for index, task in enumerate(tasks))
 
