@@ -192,6 +192,7 @@ class TaskRunner {
   stream::GroupCollector groups_;
   stream::MpiWatch mpi_;
   bool stopping_ = false;  // stop_all() was called
+  bool is_marked_ = false;  // a shepherd is stopping its tasks, and so are the others
 };
 
 absl::StatusOr<Job> TaskRunner::find_job() {
@@ -449,6 +450,7 @@ void TaskRunner::take_end(const Message& message) {
   const std::string& mark = message.bytes;
   take_mark(layout_->host_of(message.rank), mark);
   // Tasks that are being stopped keep their grace period.
+  is_marked_ = is_marked_ || (!mark.empty() && mark[0] != 0);
   if (mark.size() > 2 && mark[0] == 0 && !stopping_)
     mpi_.ended(message.rank, code, static_cast<stream::MpiPhase>(mark[2]), stream::steady_ms());
   ended(message.rank, code, static_cast<uint32_t>(signal), "");
@@ -528,7 +530,7 @@ void TaskRunner::ended(uint32_t rank, int code, uint32_t signal, const std::stri
   output_->ended(rank);
   code_ = std::max(code_, code);
   if (!absl::IsUnavailable(status_)) untold_.push_back({rank, host.name, code, signal, words});
-  if ((code != 0 && run_.end_all_on_failure) || (!words.empty() && !run_.keep_on_host_loss))
+  if ((code != 0 && run_.end_all_on_failure && !is_marked_) || (!words.empty() && !run_.keep_on_host_loss))
     end_all();
 }
 

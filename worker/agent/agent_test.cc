@@ -157,7 +157,12 @@ TEST_F(AgentTest, WhatWasDispatchedStartsWithoutAController) {
 
 TEST_F(AgentTest, LimitsAreKeptWithoutAController) {
   daemon_->link.dispatch(17, 1, {"sh", "-c", "trap '' TERM; setsid sleep 600 & sleep 600"}, data_,
-                         true, false, [](Job* job) { job->spec.time_limit_s = 1; });
+                         true, false, [](Job* job) {
+                           job->spec.time_limit_s = 1;
+                           Recovery recovery;
+                           recovery.grace_s = 1;
+                           job->spec.recovery = recovery;
+                         });
   ASSERT_TRUE(reaches(17, JobState::kRunning));
   with_cluster([&] { cluster_.reachable = false; });
   EXPECT_TRUE(eventually([&] { return shepherds().empty(); }));

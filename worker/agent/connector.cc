@@ -120,6 +120,7 @@ int Connector::join(Index* revision) {
   if (options_.devices) options_.devices(&host);
   Join join{Role::kWorker, host, options_.instance, 0};
   join.short_leases = true;
+  join.results = supervisor_->results();
   reboots_.describe(&join);
   guard_.restrict(&join);
   // Before the first push.

@@ -47,6 +47,21 @@ void SupervisorLoop::run() {
   if (!status.ok()) spdlog::error("{}", status.ToString());
 }
 
+std::vector<Report> SupervisorLoop::results() const {
+  constexpr size_t kMaxBytes = 256 << 10, kFixedBytes = 512;
+  std::vector<Report> results;
+  size_t bytes = 0;
+  for (Report& report : journal_->unconfirmed_finals()) {
+    if (report.kind != NotifyKind::kFinish) continue;
+    // The arguments of a message repeat its text.
+    bytes += kFixedBytes + 2 * report.message.text().size() + report.stdout_file.size() +
+             report.stderr_file.size();
+    if (bytes > kMaxBytes) break;
+    results.push_back(std::move(report));
+  }
+  return results;
+}
+
 bool SupervisorLoop::stopping() const {
   const absl::MutexLock lock(&mutex_);
   return stopping_;

@@ -66,6 +66,8 @@ class SupervisorLoop : private Supervision::Daemon {
   // Whether one of them has processes on this host, or may get some. Only the controllers can start
   // or end the others.
   bool has_processes() const;
+  // For Join::results: the oldest unconfirmed reports of how scripts ended, up to 256 KiB.
+  std::vector<Report> results() const;
   // Where the newest attempt of a job writes, if the job is known here.
   std::optional<OutputFiles> output_files(JobId job) const;
   // How often to post GpusSampled; 0: no job holds a GPU.

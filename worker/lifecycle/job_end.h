@@ -22,7 +22,7 @@ struct Course {
   CodedText lost;       // why the host had to stop the job
   bool opened = false;  // its files
   bool timed_out = false;
-  bool killed = false;       // on request
+  bool killed = false;       // signalled on request; an order alone does not count
   bool stuck = false;        // some processes did not end
   bool over_memory = false;  // found by polling, like the next
   bool over_processes = false;

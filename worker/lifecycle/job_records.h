@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "model/types/grace.h"
 #include "model/types/job.h"
 
 namespace xce::worker {
@@ -27,7 +28,7 @@ struct ShepherdSpec {
   bool has_script = false;
   std::vector<std::string> args;  // of the script, or the command and its arguments
   std::vector<std::string> env;
-  uint32_t kill_wait_ms = 5000;      // from TERM to KILL
+  uint32_t kill_wait_ms = 5000;      // the longest grace period of an abandoned attempt
   std::vector<std::string> cgroups;  // writable parents for the job's control groups: job_cgroup.h
   bool limit_cpus = false;           // to the job's, where a control group can
   uint32_t max_processes = 0;        // of the whole job at once; 0: any
@@ -65,10 +66,7 @@ struct ShepherdSpec {
     return job.spec.step == nullptr || job.allocs.empty() ? 0 : job.allocs.front().tasks;
   }
   // From SIGTERM to SIGKILL, when the job is cancelled, preempted or reaches its time limit.
-  int64_t grace_ms() const {
-    const uint32_t grace_s = job.spec.recovery->grace_s;
-    return grace_s != 0 ? int64_t{grace_s} * 1000 : kill_wait_ms;
-  }
+  int64_t grace_ms() const { return int64_t{grace_period_s(job.spec)} * 1000; }
 };
 #define XCE_SHEPHERD_SPEC_FIELDS(F) \
   F(host)                           \

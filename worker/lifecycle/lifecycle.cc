@@ -155,13 +155,11 @@ void Lifecycle::observe_known(Key key, LocalJob* local, const Job& job, Actions*
 void Lifecycle::take_in(const Job& job, LocalJob* local) {
   if (job.attempts->lease_ms != 0 || job.attempts->unconfirmed)
     urgent_.insert({job.id, job.attempt});
-  local->own_grace = job.spec.recovery->grace_s != 0;
   local->cause = job.attempts->stop;
-  // In other cases, the controllers stop the steps only after the script, so srun must pass the
+  // At a time limit, the controllers stop the steps only after the script, so srun must pass the
   // SIGTERM on. See stop_steps_with_script().
   local->stops_with_steps = !job.spec.step && local->cause != StopCause::kNone &&
-                            !job.reason.is(code::kBeingKilledTimeLimit) &&
-                            (local->own_grace || job.reason.is(code::kBeingKilledByUser));
+                            !job.reason.is(code::kBeingKilledTimeLimit);
   local->fault = {job.attempts->lost_host, job.reason.is(code::kBeingKilledGpuFailed)};
   local->wanted = job.desired;
   local->wanted_signal = job.kill_signal;
@@ -179,12 +177,15 @@ void Lifecycle::take_in(const Job& job, LocalJob* local) {
   const uint64_t restore_id =
       job.attempts->restored_ms == 0 ? 0 : std::max<uint64_t>(cluster_id_, 1);
   if (std::exchange(local->restore_id, restore_id) != restore_id) {
-    local->ordered_signals = job.attempts->restored_signals;
+    local->ordered_signals = 0;
     local->ordered_limit_s.reset();  // the shepherd must learn which limit the backup has
   }
-  local->signals = job.signals;
-  local->signal = job.signal;
-  local->signal_to = job.signal_to;
+  local->restored_signals = job.attempts->restored_signals;
+  local->signals = pending_signals(job);
+  local->confirms_signals = !local->signals.empty();
+  // Of the signals from before cluster version 0.8, only the last is on record.
+  if (local->signals.empty() && job.signals > local->restored_signals)
+    local->signals = {{job.signals, job.signal, job.signal_to}};
   const Alloc* const part = part_on(host_, job);
   if (part == nullptr || job.spec.step != nullptr) return;
   local->cpus = part->cpus;
@@ -277,7 +278,7 @@ void Lifecycle::abandon(Key key, LocalJob* local, Actions* out) {
   out->push_back(order);
 }
 
-// The steps of a job that was stopped with a grace period may use it, too.
+// The steps of a job that was stopped have its grace period, too.
 void Lifecycle::stop_steps(Key job, Actions* out) {
   for (auto& [key, local] : jobs_) {
     if (!(local.part_of == job) || local.phase == Phase::kEnded) continue;
@@ -374,16 +375,21 @@ void Lifecycle::align_limit(Key key, LocalJob* local, Actions* out) {
 // A signal is an event, not a wish: one that was ordered is over, whatever became of it.
 void Lifecycle::align_signal(Key key, LocalJob* local, Actions* out) {
   if (local->phase != Phase::kRunning && local->phase != Phase::kSuspended) return;
-  if (local->orphan || local->signals <= local->ordered_signals) return;
-  local->ordered_signals = local->signals;
-  Order order;
-  order.key = key;
-  order.control = Control::kSignal;
-  order.signal = local->signal;
-  order.number = local->signals + (local->restore_id != 0 ? kRestoredSignalNumbers : 0);
-  order.restore_id = local->restore_id;
-  order.to = local->signal_to;
-  out->push_back(order);
+  if (local->orphan) return;
+  for (const NumberedSignal& each : local->signals) {
+    if (each.number <= local->ordered_signals) continue;
+    local->ordered_signals = each.number;
+    Order order;
+    order.key = key;
+    order.control = Control::kSignal;
+    order.signal = each.signal;
+    order.to = each.to;
+    // The shepherd may have had a signal of the backup, so that keeps its number.
+    order.restore_id = each.number > local->restored_signals ? local->restore_id : 0;
+    order.number = each.number + (order.restore_id != 0 ? kRestoredSignalNumbers : 0);
+    order.confirms = local->confirms_signals ? each.number : 0;
+    out->push_back(order);
+  }
 }
 
 void Lifecycle::on(const Found& event, int64_t now_ms, Actions* out) {
@@ -472,12 +478,20 @@ void Lifecycle::on(const LeasePauseEnded& event, int64_t now_ms, Actions* out) {
   out->push_back(Send{report});
 }
 
+void Lifecycle::on(const Signalled& event, int64_t now_ms, Actions* out) {
+  const LocalJob* const local = find(event.key);
+  if (local == nullptr || local->phase == Phase::kEnded || local->orphan) return;
+  Report report = report_of(event.key, NotifyKind::kSignalled, now_ms);
+  report.signals = event.number;
+  out->push_back(Send{report});
+}
+
 void Lifecycle::end(Key key, LocalJob* local, Report report, Actions* out) {
   if (local->displaced) report = report_reused_number(key, host_, report.time_ms);
   XCE_CHECK(local->phase != Phase::kEnded);  // an attempt has one final report
-  const bool stopped = report.outcome == JobState::kKilled || report.outcome == JobState::kTimeout;
-  const bool in_grace =
-      stopped && local->own_grace && !local->orphan && local->wanted_signal != kSignalKill;
+  const bool stopped = report.outcome == JobState::kKilled ||
+                       report.outcome == JobState::kTimeout || local->ordered_notice_s != 0;
+  const bool in_grace = stopped && !local->orphan && local->wanted_signal != kSignalKill;
   local->phase = Phase::kEnded;
   remains_.erase(key);
   report.job = key.job;

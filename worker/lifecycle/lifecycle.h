@@ -23,6 +23,7 @@
 
 #include "model/types/command.h"
 #include "model/types/job.h"
+#include "model/types/signals.h"
 #include "model/types/types.h"
 #include "worker/lifecycle/job_records.h"
 
@@ -94,6 +95,10 @@ struct LeasePauseEnded {  // a restarted worker repeats it
   Key key;
   uint32_t total_s = 0;  // see Status::lease_paused_s
 };
+struct Signalled {  // the shepherd has the order with this Order::confirms
+  Key key;
+  uint32_t number = 0;
+};
 struct Exited {  // the shepherd's last word
   Key key;
   int64_t time_ms = 0;
@@ -124,7 +129,7 @@ struct FinalConfirmed {      // the controller has applied the last report of th
   Key key;
 };
 
-using Event = std::variant<Observed, Disowned, Found, Started, Suspended, Resumed, Stopping,
+using Event = std::variant<Observed, Disowned, Found, Started, Suspended, Resumed, Stopping, Signalled,
                            LeasePauseEnded, Exited, Vanished, GivenBack, NotLaunched,
                            FinalConfirmed, ControllersReset>;
 
@@ -162,6 +167,7 @@ struct Order {  // to the job's shepherd
   uint64_t restore_id = 0;  // of kSignal: numbers count again after each restore
   uint32_t notice_s = 0;    // of kKill: see AttemptLog::notice_s
   std::optional<uint32_t> earliest_s = {};  // of a step's kLimit: see earliest_timeout_s()
+  uint32_t confirms = 0;  // of kSignal: Report::signals once the shepherd has it; 0: no report
 };
 struct Remove {  // the job's directory is of no more use
   Key key;
@@ -191,15 +197,15 @@ struct LocalJob {
   std::optional<uint32_t> earliest_s;  // see Order
   uint32_t wanted_limit_s = 0;
   std::optional<uint32_t> ordered_limit_s;    // nullopt: what its shepherd has is not known here
-  uint32_t signals = 0, ordered_signals = 0;  // so many were sent to it; the last one:
-  uint32_t signal = 0;
-  SignalTo signal_to = SignalTo::kAll;
+  std::vector<NumberedSignal> signals;        // that its shepherd may lack
+  uint32_t ordered_signals = 0;               // the number of the last one that was ordered
+  uint32_t restored_signals = 0;              // see AttemptLog
+  bool confirms_signals = false;              // the controllers keep `signals` until then
   uint32_t cpus = 0;       // that it holds of this host; 0: not known yet, as the next
   uint64_t memory_mb = 0;  // a step holds what its job does
   Index modify_index = 0;  // of the controller's newest record seen
   std::string stdout_file, stderr_file;
   OutputStart output_start;
-  bool own_grace = false;  // it has a grace period other than the default
   bool stops_with_steps = false;  // see Order::with_steps
   StopCause cause = StopCause::kNone;
   HostFault fault;
@@ -242,6 +248,7 @@ class Lifecycle {
   void on(const Resumed& event, int64_t now_ms, Actions* out);
   void on(const Stopping& event, int64_t now_ms, Actions* out);
   void on(const LeasePauseEnded& event, int64_t now_ms, Actions* out);
+  void on(const Signalled& event, int64_t now_ms, Actions* out);
   void on(const Exited& event, int64_t now_ms, Actions* out);
   void on(const Vanished& event, int64_t now_ms, Actions* out);
   void on(const GivenBack& event, int64_t now_ms, Actions* out);

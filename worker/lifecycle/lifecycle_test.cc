@@ -301,6 +301,24 @@ TEST_F(Story, TheSameSignalTwiceIsTwoSignals) {
   EXPECT_EQ(tell(Observed{job(JobState::kRunning, 1, Desired::kKill)}), "kill 0");
 }
 
+TEST_F(Story, AllPendingSignalsAreOrderedAndEachIsConfirmedOnceItsShepherdHasIt) {
+  tell(Found{k17, Phase::kRunning, true, false, "/o", "/e"});
+  Job record = signalled(3, 10);
+  AttemptLog log;
+  log.pending_signals =
+      std::vector{pack_signal(12, SignalTo::kAll), pack_signal(10, SignalTo::kAll)};
+  record.attempts = log;
+  EXPECT_EQ(tell(Observed{record}), "limit 0, signal 12 (2), signal 10 (3)");
+  EXPECT_EQ(tell(Observed{record}), "");
+  const std::vector<Action> actions = machine_.step(Signalled{k17, 2}, kNow);
+  EXPECT_EQ(std::get<Send>(actions.at(0)).report.signals, 2U);
+
+  log.restored_ms = 1000;
+  log.restored_signals = 2;
+  record.attempts = log;
+  EXPECT_EQ(tell(Observed{record}), "limit 0, signal 12 (2), signal 10 (65539)");
+}
+
 TEST_F(Story, ASignalWaitsForTheStart) {
   EXPECT_EQ(tell(Observed{job(JobState::kStarting)}), "launch 17.1");
   EXPECT_EQ(tell(Observed{signalled(1, 12)}), "");

@@ -375,8 +375,9 @@ void Shepherding::kill_job(uint32_t signal) {
     course_.user_signal = signal;
     signal_all(signal);
   } else if (!terminating_) {
+    if (notice_s != 0 && started_ && !suspended_) return give_notice(notice_s);
     course_.killed = !course_.timed_out;
-    notice_s != 0 && started_ && !suspended_ ? give_notice(notice_s) : terminate();
+    terminate();
   }
 }
 
@@ -443,12 +444,15 @@ void Shepherding::give_verdict(bool in_notice) {
   job_->publish_in_background(records);
 }
 
-// The controllers signal the steps once they have this verdict.
+// The controllers signal the steps once they have this verdict. A script gets no signal, so it keeps
+// its own result if it exits now, and the controllers decide whether that counts.
 void Shepherding::give_notice(uint32_t notice_s) {
   if (verdict_ != Verdict::kNone) return;  // a restarted worker repeats the order
   notice_ends_at_ = now_ms() + int64_t{notice_s} * 1000;
   give_verdict(/*in_notice=*/true);
-  signal_part(kSigTerm, SignalTo::kSteps);
+  if (spec_.job.spec.options->launch != xce::Launch::kTasks) return;
+  course_.killed = true;
+  signal_all(kSigTerm);
 }
 
 // A job that has had a notice of preemption stays preempted.
@@ -475,6 +479,7 @@ void Shepherding::announce() {
 }
 
 void Shepherding::terminate() {
+  if (verdict_ == Verdict::kInNotice) course_.killed = true;
   notice_ends_at_ = kNever;
   give_verdict(/*in_notice=*/false);
   const int64_t grace_ms = grace_left_ms();

@@ -165,9 +165,9 @@ TEST(Shepherding, APausePostponesTheWarningAndTheLimit) {
   const std::map<int64_t, std::string> orders = {{1000, limit_order({0, true}) + "suspend\n"},
                                                  {101'000, limit_order({100, false}) + "resume\n"}};
   EXPECT_EQ(signals_after(false, orders),
-            "19@1000 18@101000 12@150000 15@160000 18@160000 9@165000 ");
+            "19@1000 18@101000 12@150000 15@160000 18@160000 9@190000 ");
   EXPECT_EQ(signals_after(true, orders),
-            "20@1000 19@3000 18@101000 18@150000 12@150000 18@160000 15@160000 9@165000 ");
+            "20@1000 19@3000 18@101000 18@150000 12@150000 18@160000 15@160000 9@190000 ");
 }
 
 TEST(Shepherding, ALimitWithPausesHasTheFormThatRunningShepherdsRead) {
@@ -177,7 +177,7 @@ TEST(Shepherding, ALimitWithPausesHasTheFormThatRunningShepherdsRead) {
 
 TEST(Shepherding, TheOwnersSuspensionCountsAndOutlastsTheWarning) {
   EXPECT_EQ(signals_after(true, {{1000, "suspend\n"}}),
-            "20@1000 19@3000 12@50000 18@60000 15@60000 9@65000 ");
+            "20@1000 19@3000 12@50000 18@60000 15@60000 9@90000 ");
 }
 
 TEST(Shepherding, AnEarlyResumeCancelsSigstop) {
@@ -221,7 +221,7 @@ std::string preemption(uint32_t notice_s) {
 TEST(Verdict, PrecedesTheFirstSignal) {
   FakeJob job;
   supervise(script_spec(), &job);
-  EXPECT_EQ(job.signals, "stopping6@60000 15@60000 9@65000 ");
+  EXPECT_EQ(job.signals, "stopping6@60000 15@60000 9@90000 ");
 }
 
 // The script exits after the shepherd's last routine poll.
@@ -286,7 +286,7 @@ TEST(Verdict, AStepOfAScriptKeepsOnlyItsOwnLimitUntilItsJobIsOutOfTime) {
     job.script[200'000] = [&] { job.orders = "earliest 0\nlimit 60\n"; };
     supervise(spec, &job);
     EXPECT_EQ(job.signals,
-              own_limit_s != 0 ? "10@40000 15@90000 9@95000 " : "10@40000 15@200000 9@205000 ");
+              own_limit_s != 0 ? "10@40000 15@90000 9@120000 " : "10@40000 15@200000 9@230000 ");
     EXPECT_EQ(job.outcome, "TIMEOUT");
   }
 }
@@ -297,19 +297,30 @@ TEST(Verdict, ANoticeDelaysTheSignalsUntilItsEndOrAnotherOrder) {
     job.script[1000] = [&] { job.orders = preemption(25); };
     job.script[9000] = [&] { job.orders = preemption(second_notice_s); };
     supervise(script_spec(), &job);
-    EXPECT_EQ(job.signals, second_notice_s != 0 ? "notice2@1000 stopping2@26000 15@26000 9@31000 "
-                                                : "notice2@1000 stopping2@9000 15@9000 9@14000 ");
+    EXPECT_EQ(job.signals, second_notice_s != 0 ? "notice2@1000 stopping2@26000 15@26000 9@56000 "
+                                                : "notice2@1000 stopping2@9000 15@9000 9@39000 ");
   }
 }
 
-TEST(Verdict, AJobStaysPreemptedIfItExitsOrReachesItsLimitInItsNotice) {
-  for (const bool exits : {true, false}) {
+TEST(Verdict, AJobStaysPreemptedIfItReachesItsLimitInItsNotice) {
+  FakeJob job;
+  job.script[1000] = [&] { job.orders = preemption(100); };
+  supervise(script_spec(), &job);
+  EXPECT_EQ(job.outcome, "KILLED");
+  EXPECT_EQ(job.now_ms, 90'000);
+}
+
+TEST(Verdict, AJobThatExitsInItsNoticeKeepsItsResultUnlessItWasSignalled) {
+  for (const xce::Launch launch : {xce::Launch::kProgram, xce::Launch::kTasks}) {
+    ShepherdSpec spec = script_spec();
+    JobOptions options;
+    options.launch = launch;
+    spec.job.spec.options = options;
     FakeJob job;
     job.script[1000] = [&] { job.orders = preemption(100); };
-    if (exits) job.script[2000] = [&] { job.end = ProcessEnd(); };
-    supervise(script_spec(), &job);
-    EXPECT_EQ(job.outcome, "KILLED");
-    EXPECT_LE(job.now_ms, 66'000);
+    job.script[2000] = [&] { job.end = ProcessEnd(); };
+    supervise(spec, &job);
+    EXPECT_EQ(job.outcome, launch == xce::Launch::kTasks ? "KILLED" : "COMPLETED");
   }
 }
 
@@ -451,7 +462,7 @@ TEST(Shepherding, DoesNotWaitForAWriteWhileItKeepsATimeLimit) {
   job.script[1000] = [&] { job.orders = "suspend\n"; };
   job.script[2000] = [&] { job.orders = "resume\n"; };
   supervise(spec, &job);
-  EXPECT_EQ(job.files, "background@0 background@1000 background@2000 exit@8000 sync@8000 ");
+  EXPECT_EQ(job.files, "background@0 background@1000 background@2000 exit@33000 sync@33000 ");
 }
 
 ShepherdSpec warned_spec(uint32_t limit_s) {
@@ -466,7 +477,7 @@ TEST(Shepherding, ProgramThatStartsInsideTheWarningPeriodGetsNoWarning) {
   FakeJob job;
   job.script[1000] = [&] { job.orders = "limit 10\n"; };  // as a restarted worker repeats it
   supervise(warned_spec(10), &job);
-  EXPECT_EQ(job.signals, "15@10000 9@15000 ");
+  EXPECT_EQ(job.signals, "15@10000 9@40000 ");
 }
 
 TEST(Shepherding, SignalNumbersBeginAgainAfterEachRestore) {
@@ -482,7 +493,7 @@ TEST(Shepherding, PauseThatARestoreHasForgottenStillExtendsTheLimit) {
   job.script[1000] = [&] { job.orders = "limit 0 10 0 1\n"; };
   job.script[31'000] = [&] { job.orders = "limit 10 10 0 0 1\n"; };
   supervise(warned_spec(10), &job);
-  EXPECT_EQ(job.signals, "15@40000 9@45000 ");
+  EXPECT_EQ(job.signals, "15@40000 9@70000 ");
 }
 
 // The signals of a job with a limit of 10 s, which is raised to 30 s.
@@ -497,28 +508,28 @@ std::string signals_after_raised_limit(const std::string& later_orders) {
 
 TEST(Shepherding, ARestoreDoesNotShortenTheLimit) {
   const std::string restored = "limit 10 10 0 0 70\n";
-  EXPECT_EQ(signals_after_raised_limit(restored + restored), "15@30000 9@35000 ");
-  EXPECT_EQ(signals_after_raised_limit(restored + "limit 10 10 0 0 80\n"), "15@30000 9@35000 ");
+  EXPECT_EQ(signals_after_raised_limit(restored + restored), "15@30000 9@60000 ");
+  EXPECT_EQ(signals_after_raised_limit(restored + "limit 10 10 0 0 80\n"), "15@30000 9@60000 ");
 }
 
 TEST(Shepherding, AUserCanShortenTheLimitAfterARestore) {
-  EXPECT_EQ(signals_after_raised_limit("limit 20 20 0 0 70\n"), "15@20000 9@25000 ");
+  EXPECT_EQ(signals_after_raised_limit("limit 20 20 0 0 70\n"), "15@20000 9@50000 ");
   EXPECT_EQ(signals_after_raised_limit("limit 30 30 0 0 70\nlimit 10 10 0 0 70\n"),
-            "15@10000 9@15000 ");
+            "15@10000 9@40000 ");
 }
 
 TEST(Shepherding, ShortenedLimitWarnsAtOnce) {
   FakeJob job;
   job.script[1000] = [&] { job.orders = "limit 10\n"; };
   supervise(warned_spec(60), &job);
-  EXPECT_EQ(job.signals, "12@1000 15@10000 9@15000 ");
+  EXPECT_EQ(job.signals, "12@1000 15@10000 9@40000 ");
 }
 
 TEST(Shepherding, MarksOnlyTheSignalsThatTheStepsGetToo) {
   FakeJob job;
   job.script[1000] = [&] { job.orders = "kill 10 1 0\nkill 10 2 1\nlimit 10\n"; };
   supervise(warned_spec(60), &job);
-  EXPECT_EQ(job.signals, "10@1000 10@1000 12@1000 15@10000 9@15000 ");
+  EXPECT_EQ(job.signals, "10@1000 10@1000 12@1000 15@10000 9@40000 ");
   EXPECT_EQ(job.marked, 1);
 }
 

@@ -289,7 +289,10 @@ void Supervision::act(const Order& order) {
   if (kills && cancel_launch(order.key)) return;
   const bool queued = std::any_of(unsent_.begin(), unsent_.end(),
                                   [&order](const Order& other) { return other.key == order.key; });
-  if (!queued && host_->send(order)) return;
+  if (!queued && host_->send(order)) {
+    if (order.confirms != 0) step(Signalled{order.key, order.confirms});
+    return;
+  }
   // If the job's directory was removed, the shepherd still receives signals.
   if (kills && !host_->launched(order.key) && host_->terminate_watched(order.key)) return;
   unsent_.push_back(order);  // repeated until it is taken or the job has ended

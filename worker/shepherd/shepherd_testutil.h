@@ -68,6 +68,9 @@ class ShepherdTest : public ::testing::Test {
     spec_.job.allocs = {{"n1"}};
     spec_.job.spec.work_dir = work_;
     spec_.kill_wait_ms = 300;
+    Recovery recovery;
+    recovery.grace_s = 1;
+    spec_.job.spec.recovery = recovery;
   }
 
   virtual std::string base_dir() const {

@@ -30,7 +30,7 @@ class StoppingTest : public ShepherdTest {
   bool is_paused() const { return has_stopped_process(pid_in("pid")); }
 };
 
-TEST_F(StoppingTest, GracePeriodOutlastsTheDefault) {
+TEST_F(StoppingTest, AHandlerCanSaveInTheGracePeriod) {
   Recovery recovery;
   recovery.grace_s = 60;
   spec_.job.spec.recovery = recovery;
@@ -69,7 +69,7 @@ TEST_F(StoppingTest, AbandoningAnAttemptEndsTheGracePeriod) {
 TEST_F(StoppingTest, ShortLeasePausesAndResumes) {
   expedite();
   confirm(kLongMs);
-  start_ignoring_term(0);
+  start_ignoring_term(1);
   confirm(0);
   ASSERT_TRUE(eventually([&] { return is_paused(); }));
   confirm(kLongMs);
@@ -92,7 +92,7 @@ TEST_F(StoppingTest, AbandonedAttemptNeverResumes) {
 TEST_F(StoppingTest, GuardPausesTheJobOfAStoppedShepherd) {
   expedite();
   confirm(kLongMs);
-  start_ignoring_term(0);
+  start_ignoring_term(1);
   pid_t shepherd = 0;
   std::ifstream("/proc/" + std::to_string(pid_) + "/task/" + std::to_string(pid_) + "/children") >>
       shepherd;

@@ -18,6 +18,9 @@ constexpr uint64_t kLateHeartbeatMs = 1500;  // idle workers send one per second
 constexpr uint64_t kGpuEvidenceMs = 1000;    // for a worker to notice and report a failed GPU
 constexpr uint64_t kWriteOutageMs = 5000;    // shorter stalls are normal with very large requests
 constexpr uint64_t kSlowWriteMs = 500;
+// A script may have ended within its time limit, so its result is awaited for longer than the
+// default host timeout.
+constexpr uint64_t kOverdueSilenceMs = 600'000;
 
 JobControl about_attempt(JobAction action, const Job& job) {
   JobControl control;
@@ -234,7 +237,7 @@ void AttemptMonitor::scan_unreachable(const Host& host, Outage& outage) {
   if (work.empty() || silent_ms < options_->host_grace_ms) return;
   if (options_->fencer != nullptr && !std::exchange(outage.fencing, true))
     options_->fencer->start({name, now_ms_});
-  if (any([&](const Job* job) {
+  if (silent_ms >= kOverdueSilenceMs && any([&](const Job* job) {
         return !state::has_lease(*job, host) && state::is_overdue(*job, name, time_ms_);
       }))
     propose(HostAction::kOverdue, host, outage,

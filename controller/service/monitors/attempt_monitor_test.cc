@@ -195,18 +195,25 @@ TEST_F(AttemptTimers, TheSiteTimeoutEndsJobsWithoutALease) {
   EXPECT_EQ(c.shows(id), "LOST");
 }
 
-TEST_F(AttemptTimers, AMassSilenceSuspendsTheSiteTimeoutAndTimeLimits) {
-  options.host_timeout_ms = 30'000;
-  options.mass_silence_timeout_ms = 100'000;
+TEST_F(AttemptTimers, ATimeLimitIsAssumedOnlyAfterTenMinutesOfSilence) {
+  options.host_timeout_ms = 0;
   JobSpec spec = state::a_job();
   spec.time_limit_s = 20;
-  const JobId limited = c.start(spec), id = start(false);
+  const JobId id = c.start(spec);
+  pass(1000);
+  silence_first(1);
+  EXPECT_EQ(runs_for_ms(id, 700'000), 600'000u);
+  EXPECT_EQ(c.shows(id), "TIMEOUT");
+}
+
+TEST_F(AttemptTimers, AMassSilenceSuspendsTheSiteTimeout) {
+  options.host_timeout_ms = 30'000;
+  options.mass_silence_timeout_ms = 100'000;
+  const JobId id = start(false);
   silence_first(8);
   pass(50'000);
   elect();  // the next primary sees the same group
-  EXPECT_EQ(runs_for_ms(limited, 200'000), 109'900u);
-  EXPECT_EQ(c.shows(limited), "TIMEOUT");
-  EXPECT_EQ(runs_for_ms(id, 200'000), 20'000u);
+  EXPECT_EQ(runs_for_ms(id, 200'000), 129'900u);
 }
 
 TEST_F(AttemptTimers, LeasesAreKeptWhileNoHostAnswers) {

@@ -11,7 +11,7 @@ bool has_lease(const Job& job, const Host& host) {
 }
 
 bool is_overdue(const Job& job, const std::string& host, int64_t now_ms) {
-  constexpr int64_t kMarginS = 5;  // also the default grace period
+  constexpr int64_t kMarginS = 5;
   const int64_t limit_s = job.spec.time_limit_s;
   if (job.attempts->restored_ms != 0) return false;  // its limit may have risen after the backup
   return !job.spec.step && limit_s != 0 && job.start_ms != 0 && !script_has_ended(job) &&

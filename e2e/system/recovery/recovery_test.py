@@ -147,7 +147,7 @@ class LostHostTest(SiteTest):
         self.reaches(cancelled, "KILLED")
         self.assertEqual(job(plain)["state"], "RUNNING", "the site timeout has not passed")
         self.assertEqual(run("sinfo", "-hN", "-n", "n4", "-o", "%T").split()[0], "idle")
-        self.reaches(limited, "TIMEOUT")
+        self.reaches(limited, "LOST")
         self.assertIn("n3", self.reaches(plain, "LOST")["reason"])
         self.assertEqual(sacct(plain, "state", "-X"), ["NODE_FAIL"])
         wait_for("the lost job's ranks end", lambda: not processes_of(plain))
@@ -225,7 +225,6 @@ class ExpediteTest(SiteTest):
 
 
 class StoppingTest(SiteTest):
-    # Needs longer than the default grace period to save.
     SAVE = """
         trap 'trap "" TERM; sleep 7; echo saved; exit 1' TERM
         echo up
@@ -237,8 +236,8 @@ class StoppingTest(SiteTest):
         run("xce", "queue", "add", "low", "-p", "-9", "--preemptible", "yes", "--grace", "60")
         preempted = self.sbatch("-p low -w n4 --exclusive", self.SAVE)
         cancelled = self.sbatch("-w n[1-2] -N2 --grace=60", "srun sh save")
-        hasty = self.sbatch("-w n1", self.SAVE)
-        limited = self.submit("--hosts n1 --time 5 --grace 60", self.SAVE)
+        hasty = self.sbatch("-w n1 --grace=2", self.SAVE)
+        limited = self.submit("--hosts n1 --time 5s", self.SAVE)
         stubborn = self.submit("--hosts n1 --grace 120", "trap '' TERM; echo up; sleep 1000")
         for job_id in self.jobs:
             self.prints(job_id, "up\nup" if job_id == cancelled else "up")

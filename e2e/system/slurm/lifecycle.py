@@ -128,12 +128,11 @@ def stopped_step_gets_sigterm_once(folder: pathlib.Path) -> None:
     )
     step = f"exec srun --jobid=$XCE_JOB_ID {sys.executable} task.py"
     ways = {}
-    for options, command, way in (
-        ("", "kill", "direct"),
-        ("--grace 4", "requeue --hold", "direct"),
-        ("", "requeue --hold", "forwarded"),
+    for command, way in (
+        ("kill", "direct"),
+        ("requeue --hold", "direct"),
     ):
-        submit = f"xce submit --quiet -o %j -e /dev/null {options} -- sh -c '{step}'"
+        submit = f"xce submit --quiet -o %j -e /dev/null --grace 4s -- sh -c '{step}'"
         job = cases.sh(submit, folder).strip()
         checks.eventually(folder, f"cat {job}", "up")
         checks.await_state(folder, job, "RUNNING")
@@ -162,7 +161,9 @@ def step_that_is_stopped_in_two_ways_gets_sigterm_once(folder: pathlib.Path) -> 
         ("srun --overlap srun --overlap", "up", "kill"),
         ("srun --overcommit -n 2 -K", "up\nup", "kill"),
     ):
-        job = checks.submit(folder, f"-o %j --wrap 'exec {step} {sys.executable} task.py'")
+        job = checks.submit(
+            folder, f"-o %j --grace=4 --wrap 'exec {step} {sys.executable} task.py'"
+        )
         checks.eventually(folder, f"cat {job}", started)
         checks.await_state(folder, job, "RUNNING")
         cases.sh(f"xce {command} {job}", folder)

@@ -122,7 +122,7 @@ class PamTest(ClusterTest):
         self.assertEqual(self.job(newest)["steps"], 2)
 
     def test_a_login_on_the_second_host_is_suspended_and_killed_with_the_job(self) -> None:
-        job_id = self.running("--nodes 2")
+        job_id = self.running("--nodes 2 --grace 2s")
         login = self.lasting_login(self.job(job_id)["allocations"][1]["host"])
         self.sh(f"xce kill --signal USR1 {job_id}; xce suspend {job_id}")
         wait_until("the login to stop", lambda: process_state(login.pid) == "T")
@@ -133,7 +133,7 @@ class PamTest(ClusterTest):
 
     def test_the_time_limit_kills_a_login_while_the_worker_is_down(self) -> None:
         worker = self.start_worker("n3")
-        job_id = self.running("--hosts n3 --time 15s")
+        job_id = self.running("--hosts n3 --time 15s --grace 2s")
         login = self.lasting_login("n3")
         worker.kill()
         self.output(login, -signal.SIGKILL)
