@@ -41,9 +41,7 @@ absl::Status check_names(const HostCredential& credential) {
   return absl::OkStatus();
 }
 
-absl::Status add_certificate(const TlsFiles& scheduler, HostCredential* credential) {
-  ASSIGN_OR_RETURN(credential->ca, read_whole_file(scheduler.ca, kMaxCaBytes));
-  ASSIGN_OR_RETURN(const PemPair pair, read_key_pair({scheduler.cert, scheduler.key}));
+absl::Status add_certificate(const PemPair& pair, HostCredential* credential) {
   const Chain signers = parse_chain(pair.certificate);
   ASSIGN_OR_RETURN(const CertIdentity signer, identity_of(signers));
   if (signer.role != Role::kScheduler)
@@ -59,6 +57,13 @@ absl::Status add_certificate(const TlsFiles& scheduler, HostCredential* credenti
   return absl::OkStatus();
 }
 
+std::string join_file_of(const HostCredential& credential) {
+  nlohmann::json json;
+  for (const auto& [name, field] : kFields)
+    if (!(credential.*field).empty()) json[name] = credential.*field;
+  return json.dump(-1, ' ', /*ensure_ascii=*/true, nlohmann::json::error_handler_t::replace);
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> make_host_credential(const TlsFiles& scheduler,
@@ -67,11 +72,16 @@ absl::StatusOr<std::string> make_host_credential(const TlsFiles& scheduler,
                                                  const std::string& instance_key) {
   HostCredential credential{host, instance_key, masters};
   RETURN_IF_ERROR(check_names(credential));
-  if (scheduler.any()) RETURN_IF_ERROR(add_certificate(scheduler, &credential));
-  nlohmann::json json;
-  for (const auto& [name, field] : kFields)
-    if (!(credential.*field).empty()) json[name] = credential.*field;
-  return json.dump(-1, ' ', /*ensure_ascii=*/true, nlohmann::json::error_handler_t::replace);
+  if (!scheduler.any()) return join_file_of(credential);
+  ASSIGN_OR_RETURN(credential.ca, read_whole_file(scheduler.ca, kMaxCaBytes));
+  ASSIGN_OR_RETURN(const PemPair pair, read_key_pair({scheduler.cert, scheduler.key}));
+  return sign_host_credential(pair, std::move(credential));
+}
+
+absl::StatusOr<std::string> sign_host_credential(const PemPair& scheduler,
+                                                 HostCredential credential) {
+  RETURN_IF_ERROR(add_certificate(scheduler, &credential));
+  return join_file_of(credential);
 }
 
 bool is_host_credential(const std::string& text) {

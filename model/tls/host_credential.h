@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "model/tls/key_pair.h"
 #include "model/tls/tls.h"
 
 namespace xce::net {
@@ -25,6 +26,9 @@ absl::StatusOr<std::string> make_host_credential(const TlsFiles& scheduler,
                                                  const std::string& masters,
                                                  const std::string& host,
                                                  const std::string& instance_key);
+// The same with a scheduler's certificate and key in memory. `credential` has all other fields.
+absl::StatusOr<std::string> sign_host_credential(const PemPair& scheduler,
+                                                 HostCredential credential);
 
 // Whether the text is meant as a credential, and not as another kind of join file.
 bool is_host_credential(const std::string& text);

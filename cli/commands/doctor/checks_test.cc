@@ -118,6 +118,9 @@ TEST(Doctor, FindsFailedAndOverdueBackups) {
                  [](auto& m, auto&) { m.backups.newest_age_s.reset(); });
   expect_finding("backups", kFail, "timer is not running",
                  [](auto& m, auto&) { m.backups.timer["ActiveState"] = "inactive"; });
+  expect_finding("backups", kWarn, "takes no backups", [](auto& m, auto&) {
+    m.backups.timer = {{"UnitFileState", "disabled"}};
+  });
   expect_finding("backups", kFail, "'1d'", [](auto& m, auto&) { m.backups.max_age_hours = "1d"; });
 }
 

@@ -87,7 +87,11 @@ bool has_backup_timer(const MachineFacts& machine) {
 void check_daemons(const MachineFacts& machine, std::vector<Finding>* findings) {
   check_next_start(machine, {"next-start", findings});
   check_data_disks(machine, {"disk", findings});
-  if (has_backup_timer(machine)) check_backups(machine.backups, {"backups", findings});
+  Check backups{"backups", findings};
+  if (has_backup_timer(machine))
+    check_backups(machine.backups, backups);
+  else if (value_of(machine.backups.timer, "UnitFileState") == "disabled")
+    backups.warning("this controller takes no backups", "systemctl enable --now xce-backup.timer");
 }
 
 }  // namespace xce::doctor

@@ -16,7 +16,9 @@
 #include <memory>
 #include <mutex>
 #include <set>
+#include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -28,6 +30,7 @@
 #include "common/base/status_macros.h"
 #include "model/json/json.h"
 #include "common/net/exchange.h"
+#include "model/tls/host_credential.h"
 #include "model/tls/records.h"
 #include "model/tls/voucher.h"
 #include "model/stream/socket.h"
@@ -47,7 +50,28 @@ using Side = net::TlsSession::Side;
 
 constexpr size_t kMostAtOnce = 256, kMostOfOne = 32;  // connections
 constexpr size_t kMaxRequestBytes = 64 * 1024;
-constexpr char kRenew[] = "renew", kJoin[] = "join ";
+constexpr char kRenew[] = "renew", kJoin[] = "join ", kJoinLogin[] = "join login ";
+
+std::string greeting_of(const Token& token) {
+  return absl::StrCat(token.for_login ? kJoinLogin : kJoin, token.until_s);
+}
+
+// Tokens are revoked in series. Each series has a serial number like a certificate's, so that its
+// revocation is recorded in the same places, and outlasts an old copy of the directory.
+std::string serial_of_series(int number) {
+  const std::string digest = net::pki_digest(absl::StrCat("join tokens ", number));
+  return absl::AsciiStrToUpper("4a" + digest.substr(2));
+}
+
+absl::StatusOr<int> current_series(const std::string& dir) {
+  ASSIGN_OR_RETURN(const std::vector<CertificateRecord> records, net::pki_records(dir));
+  std::set<std::string> revoked;
+  for (const CertificateRecord& record : records)
+    if (record.role == Role::kNone) revoked.insert(record.serial);
+  int number = 0;
+  while (revoked.count(serial_of_series(number)) != 0) ++number;
+  return number;
+}
 
 absl::StatusOr<Signed> signed_of(const absl::StatusOr<Json>& answer) {
   if (!answer.ok()) return answer.status();
@@ -125,14 +149,15 @@ class Authority {
     const Deadline until = net::deadline_in(kExchangeMs);
     const std::string greeting = net::receive_line(fd, until);
     std::shared_ptr<const TlsContext> context;
+    const bool for_login = absl::StartsWith(greeting, kJoinLogin);
     if (int64_t until_s = 0; greeting == kRenew || greeting == kLogin) {
       std::string complaint;
       context = own_->current(&complaint);
       if (!complaint.empty()) complain(complaint);
     } else if (absl::StartsWith(greeting, kJoin) &&
-               absl::SimpleAtoi(greeting.substr(sizeof kJoin - 1), &until_s) &&
+               absl::SimpleAtoi(greeting.substr(greeting.rfind(' ')), &until_s) &&
                until_s > std::time(nullptr)) {
-      if (const auto token = make_token(dir_, until_s); token.ok())
+      if (const auto token = make_token(dir_, until_s, for_login); token.ok())
         context = TlsContext::of_key(token->secret);
     } else if (absl::StartsWith(greeting, "munge ")) {
       net::send_line(fd, people_.munge ? net::answer_line(chain_for(fd, greeting, files_))
@@ -146,9 +171,9 @@ class Authority {
     const auto text = receive(&socket, kMaxRequestBytes, until);
     if (!text.ok()) return;
     const Json request = try_parse_json<Json>(*text);
-    send(&socket, greeting == kLogin ? token_for(request, socket.peer()) : answer(request, socket),
-         until)
-        .IgnoreError();
+    const Json reply = greeting == kLogin ? token_for(request, socket.peer())
+                                          : answer(request, socket, for_login);
+    send(&socket, reply, until).IgnoreError();
   }
 
  private:
@@ -185,11 +210,14 @@ class Authority {
                 {"seconds", absl::StrCat(seconds)}};
   }
 
-  Json answer(const Json& request, const stream::Socket& socket) {
+  Json answer(const Json& request, const stream::Socket& socket, bool for_login) {
     const net::CertIdentity& known = socket.peer();
     if (known.voucher != Role::kNone) return error_of("temporary certificates cannot be renewed");
-    if (!known.instance_key.empty())
-      return error_of("the certificate of a pool's host cannot be renewed");
+    if (!known.instance_key.empty()) {
+      const absl::StatusOr<std::string> credential = credential_for(known);
+      if (!credential.ok()) return error_of(std::string(credential.status().message()));
+      return Json{{"credential", *credential}};
+    }
     net::CertIdentity identity = known;
     const bool joins = known.role == Role::kNone;
     if (joins) {
@@ -201,7 +229,7 @@ class Authority {
     const bool is_confirmed = is_confirmed_ == nullptr || is_confirmed_();
     std::lock_guard<std::mutex> lock(mutex_);  // two hosts may say the same name
     const absl::Status allowed =
-        joins ? check_join(identity, key) : check_renewal(identity, socket.peer_pem());
+        joins ? check_join(identity, key, for_login) : check_renewal(identity, socket.peer_pem());
     if (!allowed.ok()) return error_of(std::string(allowed.message()));
     Json out = Json::object();
     if (!joins) {
@@ -224,8 +252,39 @@ class Authority {
     return out;
   }
 
+  // The signer is a renewal of the certificate of the scheduler that started the host, so revoking
+  // that scheduler still covers the host. The signer's key is discarded. The controllers accept the
+  // credential only for the instance and the key with which the host has joined.
+  absl::StatusOr<std::string> credential_for(const net::CertIdentity& host) {
+    std::lock_guard<std::mutex> lock(mutex_);
+    ASSIGN_OR_RETURN(const std::vector<CertificateRecord> records, net::pki_records(dir_));
+    const auto old = std::find_if(records.begin(), records.end(), [&host](const auto& record) {
+      return record.serial == host.serial && record.role == Role::kScheduler;
+    });
+    if (old == records.end() || old->revoked_s != 0)
+      return absl::PermissionDeniedError(
+          "this controller has no valid record of the scheduler that started this host");
+    net::CertIdentity scheduler{Role::kScheduler, old->name};
+    scheduler.serial = old->serial;
+    ASSIGN_OR_RETURN(const net::KeyPair key, net::pki_new_key());
+    ASSIGN_OR_RETURN(const std::string certificate, net::pki_certify(dir_, scheduler, key.open));
+    ASSIGN_OR_RETURN(const std::string ca, read_setup_file(dir_ + "/ca.crt"));
+    complain(absl::StrCat("renewed the credential of host ", host.name));
+    return net::sign_host_credential({certificate, key.secret},
+                                     {host.name, host.instance_key, /*masters=*/"-", ca});
+  }
+
   // A host may repeat its request with the same key.
-  absl::Status check_join(const net::CertIdentity& host, const std::string& key) const {
+  absl::Status check_join(const net::CertIdentity& host, const std::string& key,
+                          bool for_login) const {
+    // A login host can act as any user.
+    if (!for_login && people_.login_hosts.contains(host.name))
+      return absl::PermissionDeniedError(
+          absl::StrCat(host.name, " is a login host, so it needs the join file from 'xce pki token --login'"));
+    if (for_login && !people_.login_hosts.contains(host.name))
+      return absl::PermissionDeniedError(absl::StrCat(
+          "this join file is for login hosts; add ", host.name,
+          " to the controllers' login_hosts and restart xce-certificates, or use worker.xce"));
     if (!net::pki_has_issued(dir_, host) || (!key.empty() && net::pki_has_issued(dir_, host, key)))
       return absl::OkStatus();
     return absl::AlreadyExistsError(
@@ -257,24 +316,41 @@ class Authority {
 
 }  // namespace
 
-absl::StatusOr<Token> make_token(const std::string& dir, int64_t until_s) {
-  Token token{until_s, net::pki_secret(dir, absl::StrCat(kJoin, until_s))};
+absl::StatusOr<Token> make_token(const std::string& dir, int64_t until_s, bool for_login) {
+  Token token{until_s, "", for_login};
+  const absl::StatusOr<int> series = current_series(dir);
+  const std::string suffix = series.value_or(0) == 0 ? "" : absl::StrCat(" series ", *series);
+  token.secret = net::pki_secret(dir, greeting_of(token) + suffix);
   if (token.secret.empty())
     return absl::NotFoundError(
         absl::StrCat("cannot read ", dir, "/ca.key: run this as root on the first controller"));
+  RETURN_IF_ERROR(series.status());
   return token;
+}
+
+absl::Status revoke_join_tokens(const std::string& dir) {
+  RETURN_IF_ERROR(make_token(dir, 0).status());
+  ASSIGN_OR_RETURN(const int series, current_series(dir));
+  CertificateRecord record;
+  record.serial = serial_of_series(series);
+  record.revoked_s = std::time(nullptr);
+  return net::pki_add_records(dir, {record});
 }
 
 absl::StatusOr<Signed> join_host(const std::string& address, const Token& token,
                                  const std::string& name, const std::string& open_key) {
   const auto answer =
-      ask(address, absl::StrCat(kJoin, token.until_s), TlsContext::of_key(token.secret),
+      ask(address, greeting_of(token), TlsContext::of_key(token.secret),
           Json{{"name", name}, {"key", open_key}});
   // An authority that knows no such token says nothing.
   if (!answer.ok() && token.until_s <= std::time(nullptr))
     return absl::UnauthenticatedError(
         "this join file has expired; create a new one with 'xce pki token' on the first "
         "controller");
+  if (absl::IsUnauthenticated(answer.status()))
+    return absl::UnauthenticatedError(
+        "this join file was revoked, or is of another cluster; create a new one with 'xce pki "
+        "token' on the first controller");
   return signed_of(answer);
 }
 
@@ -286,6 +362,13 @@ absl::StatusOr<Signed> renew(const std::string& address, const net::TlsFiles& fi
                        Json{{"key", open_key},
                             {"revoked_digest", net::pki_digest(known_list)},
                             {"follows", follows}}));
+}
+
+absl::StatusOr<std::string> renew_credential(const std::string& address,
+                                             const net::TlsFiles& files) {
+  ASSIGN_OR_RETURN(auto context, TlsContext::load(files));
+  ASSIGN_OR_RETURN(const Json answer, ask(address, kRenew, std::move(context), Json::object()));
+  return text_of(answer, "credential");
 }
 
 absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsFiles& own,

@@ -2,13 +2,14 @@
 // hosts that join with a token, and new ones of everybody who has a good certificate. Private keys
 // never leave their machine. I/O; any thread.
 //
-// A connection begins with a line, "join UNTIL" or "renew". Then it is TLS: for "join" by the
-// secret of the token that is good until then, for "renew" by certificates on both sides. Over it
-// goes one line of JSON each way:
+// A connection begins with a line, "join UNTIL", "join login UNTIL" or "renew". Then it is TLS: for
+// "join" by the secret of the token that is good until then, for "renew" by certificates on both
+// sides. Over it goes one line of JSON each way:
 //   {"name": "host1", "key": "PEM"}      to join
 //   {"key": "PEM", "revoked_digest": "hex"}      to renew; the digest is of the host's list
 //   {"revoked": "PEM", "certificate": "PEM"}  or  {"error": "words"}
 // "revoked" is left out for a join, and when the host already has that list.
+// A pool's host sends {} to renew, and gets {"credential": "..."} (model/tls/host_credential.h).
 // Once a replacement of the authority has begun (model/tls/replacement.h), the answer to "renew"
 // also has "trusted" and "previous". A host that has followed sends the digest of "trusted" as
 // "follows".
@@ -42,9 +43,12 @@ namespace xce::cli {
 struct Token {
   int64_t until_s = 0;  // since the epoch
   std::string secret;   // 32 bytes
+  bool for_login = false;  // it is for the names in `login_hosts`, and not for all others
 };
 // NotFound: no authority is in `dir`.
-absl::StatusOr<Token> make_token(const std::string& dir, int64_t until_s);
+absl::StatusOr<Token> make_token(const std::string& dir, int64_t until_s, bool for_login = false);
+// Invalidates all tokens so far. Hosts that have joined keep their certificates.
+absl::Status revoke_join_tokens(const std::string& dir);
 
 struct Signed {
   std::string certificate;  // PEM
@@ -54,7 +58,7 @@ struct Signed {
   bool is_unchanged = false;  // the machine already has the authority's list
 };
 // Asks the authority at "host:port" to sign the public key of a new host; within 10 s.
-// Unavailable: nobody answers there; Unauthenticated: the token is over, or another cluster's.
+// Unavailable: nobody answers there; Unauthenticated: the token is over, revoked or foreign.
 absl::StatusOr<Signed> join_host(const std::string& address, const Token& token,
                                  const std::string& name, const std::string& open_key);
 // Asks it to sign a new key of who has these files; without a key it only tells what is revoked.
@@ -62,6 +66,10 @@ absl::StatusOr<Signed> join_host(const std::string& address, const Token& token,
 absl::StatusOr<Signed> renew(const std::string& address, const net::TlsFiles& files,
                              const std::string& open_key, const std::string& known_list = "",
                              const std::string& follows = "");
+
+// Asks it for a new credential of the pool's host that has these files.
+absl::StatusOr<std::string> renew_credential(const std::string& address,
+                                             const net::TlsFiles& files);
 
 struct PeopleOptions {
   std::string token_key;  // file of the secret that signs tokens of the REST interface

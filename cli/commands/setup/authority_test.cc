@@ -20,6 +20,7 @@
 #include "common/base/new_file.h"
 #include "model/json/json.h"
 #include "common/net/exchange.h"
+#include "model/tls/records.h"
 #include "model/tls/voucher.h"
 
 namespace xce::cli {
@@ -39,7 +40,9 @@ class AuthorityTest : public ::testing::Test {
     ASSERT_TRUE(port.ok()) << port.status();
     address_ = absl::StrCat("127.0.0.1:", *port);
   }
-  Token token(int64_t seconds) { return make_token(dir_, std::time(nullptr) + seconds).value(); }
+  Token token(int64_t seconds, bool for_login = false) {
+    return make_token(dir_, std::time(nullptr) + seconds, for_login).value();
+  }
   absl::StatusOr<Signed> join(const std::string& name, const Token& token) {
     key_ = net::pki_new_key().value();
     return join_host(address_, token, name, key_.open);
@@ -139,13 +142,36 @@ TEST_F(AuthorityTest, TheWordOfAControllerOrALoginHostGivesAToken) {
   EXPECT_FALSE(log_in(address_, issue(Role::kWorker, "login1")).ok());
 }
 
+TEST_F(AuthorityTest, LoginHostsAndOtherWorkersHaveSeparateTokens) {
+  Token of_workers = token(60), of_logins = token(60, /*for_login=*/true);
+  EXPECT_TRUE(absl::StrContains(join("login1", of_workers).status().message(), "token --login"));
+  EXPECT_TRUE(absl::StrContains(join("host1", of_logins).status().message(), "login_hosts"));
+  of_workers.for_login = true;
+  EXPECT_FALSE(join("login1", of_workers).ok());
+  EXPECT_EQ(join("login1", of_logins).status(), absl::OkStatus());
+}
+
+TEST_F(AuthorityTest, RevokingTokensCoversAllEarlierOnesAndAnOldCopyLearnsOfIt) {
+  const std::string copy = dir_ + "-copy";
+  std::filesystem::copy(dir_, copy);
+  for (const char* host : {"host1", "host2"}) {
+    const Token of_workers = token(60), of_logins = token(60, /*for_login=*/true);
+    ASSERT_EQ(revoke_join_tokens(dir_), absl::OkStatus());
+    EXPECT_TRUE(absl::StrContains(join(host, of_workers).status().message(), "was revoked"));
+    EXPECT_FALSE(join("login1", of_logins).ok());
+    EXPECT_EQ(join(host, token(60)).status(), absl::OkStatus());
+  }
+  ASSERT_EQ(net::pki_add_records(copy, net::pki_records(dir_).value()), absl::OkStatus());
+  EXPECT_EQ(make_token(copy, 7)->secret, make_token(dir_, 7)->secret);
+}
+
 TEST_F(AuthorityTest, TheHostOfAPoolGetsNeitherACertificateNorAToken) {
-  ASSERT_TRUE(join("login1", token(60)).ok());  // a name that has both rights
+  ASSERT_TRUE(join("login1", token(60, /*for_login=*/true)).ok());  // a name that has both rights
   const auto text = net::make_host_credential(issue(Role::kScheduler, "s"), "a:1", "login1", "k");
   ASSERT_EQ(install_host_certificate(net::parse_host_credential(*text).value(), dir_ + "/host"),
             absl::OkStatus());
   const net::TlsFiles host = worker_files_in(dir_ + "/host");
-  EXPECT_TRUE(absl::StrContains(renew(address_, host, key_.open).status().message(), "pool"));
+  EXPECT_EQ(renew(address_, host, key_.open).value().certificate, "");
   EXPECT_TRUE(absl::StrContains(log_in(address_, vouched(host, ann_)).status().message(), "pool"));
   EXPECT_FALSE(renew(address_, vouched(host, ann_), key_.open).ok());
 }

@@ -28,8 +28,6 @@
 namespace xce::cli {
 namespace {
 
-constexpr int kLookEveryMs = 3600 * 1000;
-
 struct JoinOptions {
   std::string file, run_dir;
   bool again = false, login = false;
@@ -148,7 +146,12 @@ absl::StatusOr<std::optional<Connection>> connection_of_authority() {
 
 // Renews what is due of /etc/xce/pki, or everything, and fetches the list of what was revoked.
 absl::StatusOr<int> renew_all(bool everything, bool is_confirmed) {
-  ASSIGN_OR_RETURN(const std::string address, find_text("authority", "ctl1:9989", {kSettings}));
+  ASSIGN_OR_RETURN(std::string address, find_text("authority", "ctl1:9989", {kSettings}));
+  const absl::StatusOr<net::CertIdentity> worker = net::pki_identity_of(worker_files_in(kPki).cert);
+  if (worker.ok() && !worker->instance_key.empty()) {  // a pool's host knows only the controllers
+    ASSIGN_OR_RETURN(const Masters masters, find_masters("", {kSettings}));
+    address = authorities_beside(masters.text);
+  }
   return renew_certificates({kPki, kAuthority, address, is_confirmed}, everything);
 }
 
@@ -222,7 +225,7 @@ absl::StatusOr<int> run_serve(const Context&) {
     if (const auto renewed = renew_all(false, is_confirmed()); !renewed.ok())
       complain(
           absl::StrCat("cannot renew the certificates: ", std::string(renewed.status().message())));
-    sleep_ms(kLookEveryMs);
+    sleep_ms(kRenewalCheckMs);
   }
 }
 
@@ -233,6 +236,7 @@ void register_join(Registry* registry, CLI::App* pki) {
       "join", "add this machine to a cluster, using a file from 'xce setup'",
       "  xce join ctl1.xce      set up the controller ctl1\n"
       "  xce join worker.xce    set up a worker (can share a machine with a controller)\n"
+      "  xce join login.xce --login    set up a login host without a worker\n"
       "  xce join credential --run DIR -- --cpus 4    run a pool's host as this user",
       run_join);
   join.app

@@ -32,10 +32,12 @@ std::string common_lines(const std::string& masters, const std::string& authorit
                       kPki, "/ca.crt\"\nvouchers = \"", vouchers, kVoucherSocket, "\"\n");
 }
 
-// New workers: all that they need but their certificates.
+// New workers or login hosts: all that they need but their certificates.
 absl::StatusOr<MachineFile> workers_file(const std::string& authority, const std::string& masters,
-                                         const std::string& address, int64_t hours) {
-  ASSIGN_OR_RETURN(const Token token, make_token(authority, std::time(nullptr) + hours * 3600));
+                                         const std::string& address, int64_t hours,
+                                         bool for_login) {
+  ASSIGN_OR_RETURN(const Token token,
+                   make_token(authority, std::time(nullptr) + hours * 3600, for_login));
   MachineFile file;
   file.start({"xce-worker", "xce-certificates"});
   ASSIGN_OR_RETURN(const std::string ca, read_setup_file(authority + "/ca.crt"));
@@ -68,7 +70,7 @@ absl::StatusOr<MachineFile> controller_file(const std::string& authority,
                                             const ControllerMachine& machine) {
   const std::string& host = machine.host;
   MachineFile file;
-  file.start({"xce-controller", "xce-scheduler", "xce-apiserver", "xce-certificates"});
+  file.start({"xce-controller", "xce-scheduler", "xce-apiserver", "xce-certificates", "xce-backup.timer"});
   ASSIGN_OR_RETURN(const std::string ca, read_setup_file(authority + "/ca.crt"));
   file.add(kPki + "/ca.crt", ca);
   RETURN_IF_ERROR(add_certificate(authority, Role::kController, machine.id, "controller",
@@ -141,9 +143,12 @@ class Setup {
     RETURN_IF_ERROR(net::pki_init(authority_));
     // The first one comes last: it gets the authority, which then knows all certificates.
     for (size_t i = hosts_.size(); i-- > 0;) RETURN_IF_ERROR(write_controller(i));
-    ASSIGN_OR_RETURN(const MachineFile workers,
-                     workers_file(authority_, masters_, address_, kTokenHours));
-    RETURN_IF_ERROR(write("worker", workers));
+    for (const bool for_login : {true, false}) {
+      if (for_login && login_hosts_.empty()) continue;
+      ASSIGN_OR_RETURN(const MachineFile file,
+                       workers_file(authority_, masters_, address_, kTokenHours, for_login));
+      RETURN_IF_ERROR(write(for_login ? "login" : "worker", file));
+    }
     fs::remove_all(authority_, error);
     return written_;
   }
@@ -179,7 +184,7 @@ absl::StatusOr<int> run_setup(const Context& context, const SetupOptions& option
     return absl::InvalidArgumentError(
         "--controllers: list one machine, or three for high availability");
   for (const std::string& host : options.controllers)
-    if (!net::valid_cert_name(host) || host == "worker" ||
+    if (!net::valid_cert_name(host) || host == "worker" || host == "login" ||
         std::count(options.controllers.begin(), options.controllers.end(), host) > 1)
       return absl::InvalidArgumentError(
           absl::StrCat("--controllers: '", host, "' is not a valid host name, or is listed twice"));
@@ -197,22 +202,35 @@ absl::StatusOr<int> run_setup(const Context& context, const SetupOptions& option
 }
 
 struct TokenOptions {
-  std::string file = "worker.xce";
+  std::string file;
   int64_t hours = kTokenHours;
+  bool login = false, revoke = false;
 };
 
+absl::StatusOr<int> revoke_join_files(const Context& context) {
+  RETURN_IF_ERROR(revoke_join_tokens(kAuthority));
+  if (context.json)
+    print_json(Json{{"revoked", true}});
+  else
+    print("Revoked all join files of workers and login hosts. Hosts that have joined remain.\n");
+  return kOk;
+}
+
 absl::StatusOr<int> run_token(const Context& context, const TokenOptions& options) {
+  if (options.revoke) return revoke_join_files(context);
   ASSIGN_OR_RETURN(const std::string address, find_text("authority", "ctl1:9989", {kSettings}));
   ASSIGN_OR_RETURN(const Masters masters, find_masters("", {kSettings}));
   ASSIGN_OR_RETURN(const MachineFile file,
-                   workers_file(kAuthority, masters.text, address, options.hours));
-  RETURN_IF_ERROR(write_new_file(options.file, file.json().dump(1) + "\n", 0600));
+                   workers_file(kAuthority, masters.text, address, options.hours, options.login));
+  const std::string usual = options.login ? "login.xce" : "worker.xce";
+  const std::string path = options.file.empty() ? usual : options.file;
+  RETURN_IF_ERROR(write_new_file(path, file.json().dump(1) + "\n", 0600));
   if (context.json)
-    print_json(Json{{"file", options.file}});
+    print_json(Json{{"file", path}});
   else
-    print(absl::StrCat("Copy ", options.file, " to each new worker, and run 'xce join ",
-                       options.file, "' there as root. The file is valid for ", options.hours,
-                       " hours.\n"));
+    print(absl::StrCat("Copy ", path, " to each new ", options.login ? "login host" : "worker",
+                       ", and run 'xce join ", path, "' there as root. The file is valid for ",
+                       options.hours, " hours.\n"));
   return kOk;
 }
 
@@ -317,16 +335,24 @@ void register_setup(Registry* registry) {
 
 void register_token(Registry* registry, CLI::App* pki) {
   auto [token, options] = registry->add_with<TokenOptions>(
-      "token", "create a join file for new workers",
+      "token", "create a join file for new workers or login hosts",
       "  xce pki token              on the first controller; then 'xce join worker.xce' on the "
       "worker\n"
       "Anyone who has the file can add workers until it expires, and act as the owners of "
       "their jobs. Treat it like a password.",
       run_token, pki);
-  token.app->add_option("FILE", options.file, "the join file to write")->capture_default_str();
-  token.app->add_option("--hours", options.hours, "number of hours until the join file expires")
-      ->check(in_range(int64_t{1}, int64_t{24 * 365}))
-      ->capture_default_str();
+  CLI::Option* const file = token.app->add_option(
+      "FILE", options.file, "the join file to write (default: worker.xce, or login.xce)");
+  CLI::Option* const hours =
+      token.app->add_option("--hours", options.hours, "number of hours until the join file expires")
+          ->check(in_range(int64_t{1}, int64_t{24 * 365}))
+          ->capture_default_str();
+  CLI::Option* const login = token.app->add_flag(
+      "--login", options.login, "for the controllers' login_hosts, which no other file admits");
+  token.app->add_flag("--revoke", options.revoke, "revoke all such files instead")
+      ->excludes(file)
+      ->excludes(hours)
+      ->excludes(login);
 
   auto [controller, machine] = registry->add_with<ControllerOptions>(
       "controller", "create the join file for a new or rebuilt controller's machine",

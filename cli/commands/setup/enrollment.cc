@@ -136,7 +136,8 @@ absl::Status enroll(MachineFile machine, const std::string& host, const std::str
   if (machine.json().contains("token")) {
     const Json& token = machine.json().at("token");
     const Token secret{token.at("until"),
-                       absl::HexStringToBytes(token.at("secret").get<std::string>())};
+                       absl::HexStringToBytes(token.at("secret").get<std::string>()),
+                       token.value("login", false)};
     ASSIGN_OR_RETURN(const net::KeyPair key, pending_key(pending_path));
     ASSIGN_OR_RETURN(const Signed made, join_host(token.at("authority"), secret, host, key.open));
     machine.add_certificate("worker", made.certificate, key.secret);

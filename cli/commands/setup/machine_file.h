@@ -1,7 +1,7 @@
 // What `xce setup` writes for a machine, and `xce join` puts in place there. JSON:
 //   {"start": ["xce-controller", ...],    units of systemd
 //    "files": {"/etc/xce/xce.toml": {"owner": "root", "mode": 420, "text": "..."}, ...},
-//    "token": {"authority": "ctl1:9989", "until": 1767225600, "secret": "hex"}}
+//    "token": {"authority": "ctl1:9989", "until": 1767225600, "secret": "hex", "login": false}}
 // With a token the machine gets its certificate from the authority. The file is then good for any
 // number of workers, until that time (seconds since the epoch).
 #ifndef XCE_CLI_COMMANDS_SETUP_MACHINE_FILE_H_
@@ -58,7 +58,8 @@ class MachineFile {
   void add_token(const std::string& authority, const Token& token) {
     json_["token"] = Json{{"authority", authority},
                           {"until", token.until_s},
-                          {"secret", absl::BytesToHexString(token.secret)}};
+                          {"secret", absl::BytesToHexString(token.secret)},
+                          {"login", token.for_login}};
   }
   const Json& json() const { return json_; }
 

@@ -4,11 +4,16 @@
 
 #include <filesystem>
 #include <system_error>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/commands/setup/authority.h"
 #include "cli/commands/setup/machine_file.h"
 #include "cli/commands/setup/settings_tables.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
+#include "model/text/parse.h"
 #include "model/tls/key_pair.h"
 #include "model/tls/replacement.h"
 #include "model/tls/voucher.h"
@@ -74,6 +79,32 @@ absl::Status install_host_certificate(const net::HostCredential& credential,
   make_directory(pki_dir);
   RETURN_IF_ERROR(net::replace_key_pair({files.cert, files.key}, {chain, key}));
   return write_new_file(files.ca, credential.ca, 0644);
+}
+
+absl::StatusOr<bool> renew_host_certificate(const std::string& authorities,
+                                            const std::string& pki_dir, bool forced) {
+  const net::TlsFiles files = worker_files_in(pki_dir);
+  ASSIGN_OR_RETURN(const bool due, net::pki_is_due(files.cert));
+  if (!due && !forced) return false;
+  std::vector<std::string> refusals;
+  for (const std::string& address : split_commas(authorities)) {
+    const absl::StatusOr<std::string> text = renew_credential(address, files);
+    if (!text.ok()) {
+      refusals.push_back(absl::StrCat(address, ": ", text.status().message()));
+      continue;
+    }
+    ASSIGN_OR_RETURN(const net::HostCredential credential, net::parse_host_credential(*text));
+    RETURN_IF_ERROR(install_host_certificate(credential, pki_dir));
+    return true;
+  }
+  return absl::UnavailableError(absl::StrCat("no controller has renewed this host's credential: ",
+                                             absl::StrJoin(refusals, "; ")));
+}
+
+std::string authorities_beside(const std::string& masters) {
+  std::vector<std::string> addresses = split_commas(masters);
+  for (std::string& address : addresses) address = authority_beside(address);
+  return absl::StrJoin(addresses, ",");
 }
 
 absl::Status enroll_pool_host(const net::HostCredential& credential, bool replace,

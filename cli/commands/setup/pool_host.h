@@ -18,6 +18,13 @@ net::TlsFiles worker_files_in(const std::string& pki_dir);
 absl::Status install_host_certificate(const net::HostCredential& credential,
                                       const std::string& pki_dir);
 
+// Replaces those files with a new credential's, if they are due or `forced`. `authorities` are the
+// addresses at which the authority may be, with commas. Returns whether it has.
+absl::StatusOr<bool> renew_host_certificate(const std::string& authorities,
+                                            const std::string& pki_dir, bool forced);
+// Those addresses for these controllers.
+std::string authorities_beside(const std::string& masters);
+
 // Installs the credential in /etc/xce, below `root`. Keeps the settings that the credential does
 // not decide. AlreadyExists, unless `replace` is set: the machine belongs to another cluster, or
 // has a permanent worker certificate.

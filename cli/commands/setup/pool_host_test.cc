@@ -83,10 +83,23 @@ TEST_F(PoolHostTest, ReplacesAPermanentCertificateOrAnotherClusterOnlyOnRequest)
   EXPECT_EQ(installed().instance_key, "third");
 }
 
-TEST_F(PoolHostTest, ItsCertificateIsNotRenewed) {
+TEST_F(PoolHostTest, ItsCredentialIsRenewedUntilItsSchedulerIsRevoked) {
+  const net::TlsFiles own = net::pki_issue(ca_, {Role::kController, "1"}).value();
+  const auto address_of = [&own](const std::string& dir) {
+    return "127.0.0.1:" + std::to_string(serve_authority(dir, own, 0).value());
+  };
+  const RenewalSettings settings{root_ + kPki, root_ + "/none",
+                                 address_of(root_ + "/none") + "," + address_of(ca_)};
   ASSERT_EQ(join(credential_of(ca_, "first")), absl::OkStatus());
-  EXPECT_EQ(renew_certificates({root_ + kPki, ca_, ""}, /*all=*/true), absl::StatusOr<int>(0));
+  const net::CertIdentity before = installed();
+  EXPECT_EQ(renew_certificates(settings, /*all=*/false), absl::StatusOr<int>(0));
+  for (int i = 0; i < 2; ++i)
+    EXPECT_EQ(renew_certificates(settings, /*all=*/true), absl::StatusOr<int>(1));
+  EXPECT_NE(installed().serial, before.serial);
   EXPECT_EQ(installed().instance_key, "first");
+  EXPECT_EQ(installed().host_key, before.host_key);
+  EXPECT_EQ(net::pki_revoke(ca_, {Role::kScheduler, "s"}).value_or(0), 3);
+  EXPECT_FALSE(renew_certificates(settings, /*all=*/true).ok());
 }
 
 }  // namespace

@@ -24,7 +24,9 @@
 #include "cli/commands/setup/daemons.h"
 #include "cli/commands/setup/machine_file.h"
 #include "cli/commands/setup/pool_host.h"
+#include "cli/commands/setup/renewal.h"
 #include "common/base/data_dir.h"
+#include "common/base/detached.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
 #include "common/base/unique_fd.h"
@@ -190,6 +192,16 @@ void drop_inherited_settings() {
     unsetenv(name);
 }
 
+absl::Status keep_renewing(const std::string& masters, const std::string& pki_dir) {
+  const bool runs = run_detached([authorities = authorities_beside(masters), pki_dir] {
+    for (;; sleep_ms(kRenewalCheckMs))
+      if (const auto done = renew_host_certificate(authorities, pki_dir, /*forced=*/false);
+          !done.ok())
+        complain(std::string(done.status().message()));
+  });
+  return runs ? absl::OkStatus() : absl::UnavailableError("cannot start a thread");
+}
+
 absl::Status supervise(Daemons* daemons, const std::vector<std::string>& argv,
                        const std::string& host) {
   RETURN_IF_ERROR(daemons->start("worker", argv, ""));
@@ -232,6 +244,7 @@ absl::Status run_private_worker(const net::HostCredential& credential, const std
     // A directory with other files keeps its mode, so it may not protect the socket.
     const mode_t mode = has_other_users ? 0666 : 0600;
     RETURN_IF_ERROR(serve_voucher(voucher, worker_files_in(dir + "/pki"), mode));
+    RETURN_IF_ERROR(keep_renewing(credential.masters, dir + "/pki"));
   }
   prctl(PR_SET_CHILD_SUBREAPER, 1);  // jobs outlive the worker, but not this process
   absl::Status status = supervise(&daemons, argv, credential.host);

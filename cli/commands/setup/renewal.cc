@@ -7,9 +7,11 @@
 #include <filesystem>
 #include <set>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/authority.h"
 #include "cli/commands/setup/machine_file.h"
+#include "cli/commands/setup/pool_host.h"
 #include "common/base/files.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
@@ -129,8 +131,11 @@ absl::StatusOr<bool> renew_one(const RenewalSettings& settings, const std::strin
                             fs::path(certificate).replace_extension(".key")};
   struct stat key_file {};
   if (files.cert == files.ca || stat(files.key.c_str(), &key_file) != 0) return false;
-  if (!net::pki_identity_of(files.cert).value_or(net::CertIdentity()).instance_key.empty())
-    return false;  // of a pool's host, which the authority does not serve
+  const absl::StatusOr<net::CertIdentity> holder = net::pki_identity_of(files.cert);
+  // A valid certificate without a role is not XCE's. It may be the API server's for HTTPS.
+  if (!holder.ok() && net::pki_is_due(files.cert).ok()) return false;
+  if (holder.ok() && !holder->instance_key.empty())
+    return renew_host_certificate(settings.authority_address, settings.pki_dir, forced);
   const absl::Status repaired = net::repair_key_pair({files.cert, files.key});
   RETURN_IF_ERROR(absl::IsDataLoss(repaired) ? check_replaceable(settings, files, repaired)
                                              : repaired);
@@ -167,6 +172,9 @@ absl::StatusOr<int> renew_certificates(const RenewalSettings& settings, bool all
   int renewed = 0;
   for (const std::string& certificate : certificates) {
     const absl::StatusOr<bool> replaced = renew_one(settings, certificate, all);
+    if (!status.ok() && !replaced.ok() &&
+        !absl::StrContains(status.message(), replaced.status().message()))
+      status = {status.code(), absl::StrCat(status.message(), "; ", replaced.status().message())};
     status.Update(replaced.status());
     if (replaced.value_or(false)) ++renewed;
   }

@@ -169,6 +169,20 @@ TEST_F(RenewalTest, ReportsAMismatchedPairElsewhereAndRenewsTheOthers) {
   EXPECT_NE(contents(stem + ".crt"), contents(issued.cert));
 }
 
+TEST_F(RenewalTest, LeavesACertificateWithoutARoleAloneAndReportsEachDamagedOne) {
+  ASSERT_EQ(join(), absl::OkStatus());
+  const std::string dir = settings_.pki_dir;
+  for (const std::string extension : {".crt", ".key"})
+    std::filesystem::copy(ca_ + "/ca" + extension, dir + "/web" + extension);
+  EXPECT_EQ(renew_certificates(settings_, true), absl::StatusOr<int>(1));
+  EXPECT_EQ(contents(dir + "/web.crt"), contents(ca_ + "/ca.crt"));
+  for (const char* name : {"/a.crt", "/a.key", "/b.crt", "/b.key"})
+    ASSERT_EQ(write_new_file(dir + name, "damaged", 0600), absl::OkStatus());
+  const absl::Status status = renew_certificates(settings_, true).status();
+  for (const char* name : {"/a.", "/b."})
+    EXPECT_TRUE(absl::StrContains(status.message(), dir + name)) << status;
+}
+
 TEST_F(RenewalTest, JoinsAndRenewsWithTheLongestRevocationList) {
   revoke_many(net::kMaxRevocations);
   ASSERT_EQ(join(), absl::OkStatus());

@@ -41,6 +41,7 @@ def restore(host: Host) -> None:
     host.configure()
     job = host.start()
     try:
+        host.sh(f"systemctl is-enabled xce-backup.timer; rm -rf {BACKUPS}")
         for command in _commands("Nightly backups"):
             host.sh(command.replace("/FILE", "/*.backup"))
         _check_failures_are_visible(host)
@@ -60,7 +61,7 @@ def restore(host: Host) -> None:
         expect(host.sh(f"ls {job.files}.[0-9]*"), f"{job.files}.1")
         expect(host.run("echo ran"), "ran")
     finally:
-        host.sh(f"systemctl disable --now xce-backup.timer; rm -rf {BACKUPS}")
+        host.sh(f"rm -rf {BACKUPS}; systemctl start xce-backup")
 
     # On a new disk, the directory does not exist yet.
     prepare = next(each for each in _commands("Restore", "ctl2") if "--prepare-join" in each)

@@ -41,12 +41,13 @@ def page_commands() -> list[tuple[str, str]]:
     return commands
 
 
-def deploy(machine: Machine, packages: Path) -> None:
+def deploy(machine: Machine, packages: Path, login_file: str = "login.xce") -> None:
     """Installs `packages` on a fresh machine and sets up a cluster."""
     machine.erase()
     machine.power_on()
     machine.copy_in(packages.glob("*.deb"), "/root")
-    for user, command in page_commands():
+    for user, written in page_commands():
+        command = written.replace("login.xce", login_file)
         print(f"  {user}: {command}", flush=True)
         code, output = machine.attempt(as_user(user, command), INSTALL_TIMEOUT_S)
         if code != 0:

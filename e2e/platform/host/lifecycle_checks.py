@@ -144,7 +144,7 @@ def cgroup_v1(host: Host) -> None:
 
 def upgrade_from_0_7(host: Host) -> None:
     """Jobs that release 0.7 started survive the upgrade with their limits, until a reboot."""
-    deploy(host.machine, packages_of_0_7())
+    deploy(host.machine, packages_of_0_7(), login_file="worker.xce")
     host.configure()
     jobs = _start_two(host)
     until_reboot = host.start(first=f"trap 'touch {SHARED}/saved; exit' TERM")

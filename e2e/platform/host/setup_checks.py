@@ -67,7 +67,7 @@ def installer_hosts_file(host: Host) -> None:
 
 def join_again(host: Host) -> None:
     """Joining again keeps the controller's settings on a machine that is also a worker."""
-    host.sh("xce pki token again.xce")
+    host.sh("xce pki token --login again.xce")
     code, output = host.machine.attempt("xce join again.xce")
     expect(code != 0, True)
     expect_in("has a [worker] table", output)

@@ -19,6 +19,7 @@ SYSTEMCTL = r"""#!/bin/bash
 # systemctl start|stop|restart UNIT...
 [[ $1 = *start || $1 = stop ]] || exit 0
 for unit in "${@:2}"; do
+  [[ $unit != xce-backup* ]] || continue
   old=$(cat /run/$unit 2> /dev/null) && kill "$old" && while [ -e "/proc/$old/exe" ]; do sleep 0.05; done
   rm -f /run/$unit
   [ "$1" != stop ] || continue
@@ -333,9 +334,12 @@ def main():
     site.do("root", "ctl2", "xce pki renew --all")
     site.do("ann", "ctl1", "xce run -- true")
     # A name that has a host is not given twice. A host that was revoked may come back under its name.
-    site.do("root", "ctl1", "xce pki token")
+    site.do("root", "ctl1", "xce pki token --revoke && xce pki token && xce pki token --login")
+    site.refuses("was revoked", "root", "node1", "xce join --again login.xce")
     site.do("root", "ctl1", "scp worker.xce node1:")
-    code, said = site.hosts["node1"].run("xce join --again worker.xce")
+    site.refuses("is a login host", "root", "node1", "xce join --again worker.xce")
+    site.do("root", "ctl1", "scp login.xce node1:")
+    code, said = site.hosts["node1"].run("xce join --again login.xce")
     assert code != 0 and "for worker node1 already exists" in said, said
     site.do("root", "ctl1", "xce pki revoke /etc/xce/authority --role worker --name node1")
     site.do("root", "ctl1", "xce pki renew")
@@ -344,7 +348,7 @@ def main():
     site.until("revoked", "bob", "node1", "xce jobs")
     code, said = site.hosts["node1"].run("xce pki renew")
     assert code != 0, said
-    site.do("root", "node1", "xce join --again worker.xce")
+    site.do("root", "node1", "xce join --again login.xce")
     site.until("UP", "root", "ctl1", "xce hosts")
     site.do("ann", "ctl1", "xce run -- true")
     try_two_roles(site)
