@@ -19,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "controller/client_port/descriptors.h"
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
 #include "common/base/unique_fd.h"
@@ -162,24 +163,29 @@ TEST(Gateway, HalfRequestsOfOneUserAreBoundedTogether) {
   EXPECT_EQ(bob.submit("bob's")->reply().getStatus(), 0);
 }
 
-TEST(Gateway, HelloSaysWhenHalfOfTheUsersConnectionsAreTaken) {
-  Limits limits;
-  limits.connections = limits.reserved_for_peers + limits.reserved_for_daemons + 4;
+// 100 hosts with 64 steps each. As srun does, a step keeps its connection unless that is crowded.
+TEST(Gateway, ThousandsOfStepsLeaveHalfOfTheConnections) {
+  ASSERT_GE(raise_descriptor_limit(), 4000U);
+  const Limits limits;
   Harness harness({}, limits);
-  std::vector<std::unique_ptr<TestClient>> anns;
-  std::vector<bool> crowded;
-  for (int i = 0; i < 4; ++i) {
-    anns.push_back(std::make_unique<TestClient>(harness.port()));
-    ASSERT_EQ(anns.back()->hello(Role::kUser, "", "ann", 1000), 0);
-    const auto again = anns.back()->call([](wire::Request::Builder request) {
+  std::vector<std::unique_ptr<TestClient>> kept;
+  for (int i = 0; i < 100 * 64; ++i) {
+    auto step = std::make_unique<TestClient>(harness.port());
+    ASSERT_TRUE(step->send_preamble());
+    const auto answer = step->call([i](wire::Request::Builder request) {
       auto hello = request.initOp().initHello();
       hello.setRole(wire::Role::USER);
-      hello.setUser("ann");
-      hello.setUid(1000);
+      hello.setUser("user" + std::to_string(i % 10));  // within each one's requests per second
+      hello.setUid(1000 + i % 10);
     });
-    crowded.push_back(again->reply().getBody().getHello().getCrowded());
+    ASSERT_TRUE(answer != nullptr && answer->reply().getStatus() == 0) << i;
+    if (!answer->reply().getBody().getHello().getCrowded()) kept.push_back(std::move(step));
   }
-  EXPECT_EQ(crowded, (std::vector<bool>{false, false, true, true}));
+  EXPECT_FALSE(kept.empty());
+  EXPECT_LE(kept.size(), limits.connections / 2);
+  TestClient owner(harness.port());
+  ASSERT_EQ(owner.hello(Role::kUser, "", "user0", 1000), 0);
+  EXPECT_EQ(owner.submit("next")->reply().getStatus(), 0);
 }
 
 TEST(Gateway, AnswersAreCountedUntilTheyAreTaken) {
