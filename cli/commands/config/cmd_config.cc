@@ -22,6 +22,7 @@
 #include "frontend/session/unstarted_hosts.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/rules.h"
+#include "model/configuration/records.h"
 #include "model/text/words.h"
 
 namespace xce::cli {
