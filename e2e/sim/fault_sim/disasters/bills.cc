@@ -52,8 +52,9 @@ void check_bills(Scene& scene) {
     if (script == nullptr || script->alive() || scene.restored || placement->disowned ||
         placement->lost_host)
       continue;
-    const uint64_t ran = script->ended - script->started - hidden_time(scene, *script);
-    bill.least += ran - std::min(ran, kTolerance);
+    const uint64_t ran = std::min(script->ended, script->paused_at) - script->started;
+    bill.least +=
+        ran - std::min(ran, script->paused_for + hidden_time(scene, *script) + kTolerance);
   }
   const state::State& state = scene.cluster->state();
   // A clock that was ahead leaves usage in the future, which must count too.

@@ -30,8 +30,11 @@ struct Execution {
   size_t signals = 0;
   uint64_t signalled = 0;    // when the last one arrived
   bool owed_signal = false;  // one was acknowledged, and has not arrived
+  // For an expired lease:
+  uint64_t paused_at = kNever, paused_for = 0;  // the current pause, and the finished ones
 
   bool alive() const { return ended == kNever; }
+  bool running() const { return alive() && paused_at == kNever; }
 };
 
 // One attempt. Its number alone does not identify it, because two clusters may use the same one.

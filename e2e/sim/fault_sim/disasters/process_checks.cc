@@ -35,13 +35,26 @@ void check_start(Scene& scene, const Placement& placement, const Execution& exec
   for (const Execution& earlier : placement.executions)
     if (earlier.record == execution.record)
       scene.findings.broken(Rule::kStartsOnce, placement.name(), " starts a second time");
+  for (const Placement* const other : scene.facts.placements())
+    if (other != &placement) check_gpus(scene, placement, execution, *other);
+  check_overlap(scene, placement);
+}
+
+void check_overlap(Scene& scene, const Placement& placement) {
   for (const Placement* const other : scene.facts.placements()) {
-    if (other == &placement || !other->alive()) continue;
-    check_gpus(scene, placement, execution, *other);
-    if (other->spec.name == placement.spec.name)
-      scene.findings.broken(other->job == placement.job ? Rule::kOverlap : Rule::kSuccessor,
-                            placement.name(), " starts while ", other->name(), " is running");
+    if (other == &placement || other->spec.name != placement.spec.name) continue;
+    for (const Execution& execution : other->executions)
+      if (execution.running())
+        scene.findings.broken(other->job == placement.job ? Rule::kOverlap : Rule::kSuccessor,
+                              placement.name(), " runs while ", other->name(), " is running");
   }
+}
+
+void check_pause(Scene& scene, const Placement& placement) {
+  if (placement.spec.requeue &&
+      (placement.disowned || placement.lost_host || may_have_lost_lease(scene)))
+    return;
+  scene.findings.broken(Rule::kHealthyJob, placement.name(), " is paused without a reason");
 }
 
 void check_stop(Scene& scene, const Placement& placement, const Execution& execution) {
@@ -49,8 +62,7 @@ void check_stop(Scene& scene, const Placement& placement, const Execution& execu
   const uint64_t held = scene.world.now() - placement.placed;
   if (execution.is_step || placement.disowned || placement.lost_host ||
       scene.facts.jobs.at({spec.name, placement.job}).asked_to_stop ||
-      (spec.time_limit_s != 0 && held >= spec.time_limit_s * kSecond) ||
-      (spec.requeue && may_have_lost_lease(scene)))
+      (spec.time_limit_s != 0 && held >= spec.time_limit_s * kSecond))
     return;
   scene.findings.broken(Rule::kHealthyJob, placement.name(), " is stopped without a reason",
                         scene.cluster->is_genuine() ? "" : ", while the controllers are empty");

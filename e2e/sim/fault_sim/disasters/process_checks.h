@@ -8,6 +8,10 @@ namespace xce::sim::disasters {
 
 // Before the execution is added to its placement.
 void check_start(Scene& scene, const Placement& placement, const Execution& execution);
+// An execution of the placement starts or continues.
+void check_overlap(Scene& scene, const Placement& placement);
+// An execution of the placement gets SIGSTOP.
+void check_pause(Scene& scene, const Placement& placement);
 // The execution gets its first SIGTERM or SIGKILL.
 void check_stop(Scene& scene, const Placement& placement, const Execution& execution);
 // The execution gets SIGUSR1. Also records that.

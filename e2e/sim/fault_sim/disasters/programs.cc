@@ -42,7 +42,15 @@ class JobProgram final : public Program {
     if (!behaviour_.ignores_sigterm) finish(0, number);
   }
 
-  void set_stopped(bool stopped) override { process_.set_frozen(stopped); }
+  void set_stopped(bool stopped) override {
+    process_.set_frozen(stopped);
+    if (!execution_.alive()) return;
+    tell(stopped ? "is paused" : "continues");
+    const uint64_t now = scene_.world.now();
+    if (!stopped) execution_.paused_for += now - execution_.paused_at;
+    execution_.paused_at = stopped ? now : kNever;
+    stopped ? check_pause(scene_, placement_) : check_overlap(scene_, placement_);
+  }
 
   void killed(bool power_lost) override {
     if (!execution_.alive()) return;

@@ -16,6 +16,11 @@ uint64_t time_to_settle(const Scene& scene, const Placement* placement) {
   return kReactionTime + (lost_host ? scene.plan.lease_ms * kMs + kFenceTime : 0);
 }
 
+// After a restore, a host whose lease has expired waits for the leases of the lost cluster.
+uint64_t time_to_renew(const Scene& scene) {
+  return scene.restored ? scene.plan.lease_ms * kMs / 10 * 11 + 500 * kMs : 0;
+}
+
 // The sum of the steps back that a calendar waits out: those of a minute or less. A larger one
 // looks like that if time has passed which no controller could measure.
 uint64_t repeated_time(const Scene& scene) {
@@ -83,7 +88,7 @@ void Waits::check() {
   for (const Placement* const placement : scene_.facts.placements()) {
     const Execution* const script = placement->script();
     // The worker of a new data directory cannot signal the old one's jobs; it kills them.
-    if (script != nullptr && script->alive() && script->owed_signal && !placement->lost_host)
+    if (script != nullptr && script->running() && script->owed_signal && !placement->lost_host)
       holds(Rule::kSignals, placement->name() + " does not get its signal", kReactionTime / 3);
     // For the jobs of empty controllers, see has_absent_worker().
     if (placement->alive() && !placement->of_empty_cluster && !runs_in(*scene_.cluster, *placement))
@@ -97,11 +102,11 @@ void Waits::check_running(const Job& job) {
   const Placement* const placement = scene_.facts.placement_of(job);
   if (placement != nullptr)
     for (const Execution& execution : placement->executions)
-      if (execution.alive() && execution.record == job.id) return;
+      if (execution.running() && execution.record == job.id) return;
   holds(Rule::kNoProcess,
         absl::StrCat(job.spec.step ? "step " : "job ", job.id, " is ", name_of(job.state),
-                     " in attempt ", job.attempt, " without a process"),
-        time_to_settle(scene_, placement));
+                     " in attempt ", job.attempt, " without a running process"),
+        time_to_settle(scene_, placement) + (job.spec.requeue ? time_to_renew(scene_) : 0));
 }
 
 void Waits::check_pending(const Job& job) {

@@ -31,7 +31,10 @@ std::string ClusterFaults::cause(EventKind kind, Random& random) {
   const uint64_t duration = fault_duration(scene_.setup, random);
   switch (kind) {
     case EventKind::kControllerFault: return short_fault(random);
-    case EventKind::kOutage: return outage(random, std::max(duration, kSecond));
+    case EventKind::kOutage: return outage(random, std::max(duration, kSecond), /*of_all=*/false);
+    case EventKind::kLongOutage:  // sometimes also beyond the wait for a lost host
+      return outage(random, scene_.setup.lease_ms * kMs + random.between(1, 15) * kSecond,
+                    /*of_all=*/true);
     case EventKind::kSlowDisks: return delay_disks(random, duration, /*hang=*/false);
     case EventKind::kHungDisk: return delay_disks(random, duration, /*hang=*/true);
     case EventKind::kCorruptState: return corrupt_state(random);
@@ -65,9 +68,10 @@ std::string ClusterFaults::short_fault(Random& random) {
   return faults_.cause(kind, random.next());
 }
 
-std::string ClusterFaults::outage(Random& random, uint64_t duration) {
+std::string ClusterFaults::outage(Random& random, uint64_t duration, bool of_all) {
   const bool power = random.one_in(2);
-  const size_t spared = controllers_.size() > 1 ? random.below(2 * controllers_.size()) : 1;
+  const size_t count = controllers_.size();
+  const size_t spared = count > 1 && !of_all ? random.below(2 * count) : count;
   for (size_t i = 0; i < controllers_.size(); ++i) {
     if (i == spared) continue;
     Machine* const machine = controllers_[i].get();

@@ -29,7 +29,7 @@ class ClusterFaults {
 
  private:
   std::string short_fault(Random& random);
-  std::string outage(Random& random, uint64_t duration);
+  std::string outage(Random& random, uint64_t duration, bool of_all);
   std::string delay_disks(Random& random, uint64_t duration, bool hang);
   std::string corrupt_state(Random& random);
   std::string hit_scheduler(EventKind kind, Random& random, uint64_t duration);

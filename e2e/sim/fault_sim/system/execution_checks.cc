@@ -57,8 +57,10 @@ void ExecutionChecks::stopped(const AttemptFacts& attempt, const Execution& exec
       scene_.troubles.any(Trouble::kSilent, execution.host, now) ||
       scene_.troubles.disk_hung(execution.host, now))
     return;
-  for (const Silence& silence : scene_.troubles.silences(execution.host, now))
+  for (const Silence& silence : scene_.troubles.silences(execution.host, now)) {
     if (attempt.spec.recovery->expedite && silence.length != 0) return;
+    if (attempt.spec.requeue && silence.may_outlast(scene_.setup.lease_ms * kMs)) return;
+  }
   scene_.findings.broken(Rule::kHealthyJob, attempt.name(), " is paused on ", execution.host,
                          " although that host can reach the controllers");
 }

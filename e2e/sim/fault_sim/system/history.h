@@ -30,6 +30,8 @@ struct Execution {
   JobId record = 0;  // the job, or the step
   std::string host;
   uint64_t started = 0, ended = 0;
+  uint64_t stopped_for = 0;  // until it last continued
+  uint64_t stopped_at = 0;
   uint64_t signalled = 0;  // when it first got a signal
   std::optional<int> exit_code;
   stream::StopKind stop = stream::StopKind::kNone;  // see Program::stop_begins()

@@ -18,9 +18,7 @@ namespace {
 constexpr uint64_t kShortLease = 2 * kSecond, kExpeditedWait = 2700 * kMs;
 constexpr uint64_t kFenceMargin = 10 * kSecond, kDefaultGrace = 30 * kSecond;
 constexpr uint64_t kFindNewPrimary = 2 * kSecond;
-constexpr uint32_t kMostFruitlessStarts = 10;
-// A silence is counted from the last heartbeat, which is up to this much older.
-constexpr uint64_t kHeartbeat = 1500 * kMs, kFastHeartbeat = 800 * kMs;
+constexpr uint32_t kMostLostAttempts = 10;
 // A simulated prolog that was under way, and the epilog after it.
 constexpr uint64_t kLongestSitePrograms = 11 * kSecond;
 // For scans, commits and reports.
@@ -48,9 +46,9 @@ bool may_lose(const Scene& scene, const AttemptFacts& attempt, const std::string
   const std::vector<Silence> silences = scene.troubles.silences(host, attempt.placed);
   return std::any_of(silences.begin(), silences.end(), [&](const Silence& silence) {
     const uint64_t length = silence.length + kHeartbeat;
-    if (silence.fatal || (attempt.spec.requeue && length >= at_least(setup.lease_ms * kMs)))
-      return true;
-    if (!silence.by_host) return false;
+    if (silence.fatal) return true;
+    if (!silence.by_host) return false;  // no outage of the controllers is an excuse
+    if (attempt.spec.requeue && silence.may_outlast(setup.lease_ms * kMs)) return true;
     const bool short_lease_over = silence.length + kFastHeartbeat >= at_least(kShortLease);
     // Another job's short lease also makes the host count as unreachable.
     const bool unreachable =
@@ -142,6 +140,11 @@ std::string needless_stop(const Scene& scene, const AttemptFacts& attempt,
       now - attempt.placed + attempt.clock_stops * (kSecond + kDelay) <
           at_least(attempt.shortest_limit_s * kSecond + attempt.clock_stopped_for))
     return "its pauses do not count towards its time limit";
+  if (recorded.state == JobState::kTimeout && !attempt.reservation_ended && attempt.spec.requeue &&
+      script != nullptr && !attempt.suspended &&
+      !scene.troubles.any_on(script->host, attempt.placed) &&
+      now - script->started - script->stopped_for < at_least(attempt.shortest_limit_s * kSecond))
+    return "the pauses for its lease do not count towards its time limit";
   const JobFacts& job = scene.history.jobs.at(attempt.job);
   if (recorded.state == JobState::kTimeout && !attempt.reservation_ended &&
       job.changed + kDelay < attempt.stop_ordered &&
@@ -162,6 +165,15 @@ bool wants_restart(const AttemptFacts& attempt, const Attempt& recorded, uint32_
          (recorded.state == JobState::kFailed && retried < spec.recovery->retries);
 }
 
+// Since the job's last checkpoint.
+size_t lost_attempts(const Job& job) {
+  const std::vector<Attempt> all = attempts_of(job);
+  return std::count_if(all.begin(), all.end(), [&job](const Attempt& each) {
+    return each.number > job.attempts->checkpoint_attempt &&
+           (each.state == JobState::kLost || each.why == Why::kHung);
+  });
+}
+
 void check_epilog_on_each_host(Scene& scene, const AttemptFacts& attempt) {
   if (!scene.setup.prolog || attempt.script() == nullptr ||
       !undisturbed(scene, attempt, earlier(attempt.placed, kDelay)))
@@ -180,11 +192,10 @@ void check_restart(Scene& scene, const AttemptFacts& attempt, const Attempt& rec
   if (!preempted && !wants_restart(attempt, recorded, retried))
     scene.findings.broken(Rule::kUnaskedRestart, attempt.name(), " is ", name_of(recorded.state),
                           ", and the job waits to run again although nobody asked for that");
-  const uint32_t fruitless = std::min<uint32_t>(job.starts - job.attempts->retried,
-                                                job.attempt - job.attempts->checkpoint_attempt);
-  if (recorded.state == JobState::kLost && !preempted && fruitless >= kMostFruitlessStarts)
-    scene.findings.broken(Rule::kUnaskedRestart, "job ", job.id, " restarts after ", fruitless,
-                          " starts without a checkpoint");
+  const size_t lost = lost_attempts(job);
+  if (recorded.state == JobState::kLost && !preempted && lost >= kMostLostAttempts)
+    scene.findings.broken(Rule::kUnaskedRestart, "job ", job.id, " restarts after ", lost,
+                          " lost attempts without a checkpoint");
 }
 
 // Each preemption must let some job with more rights start, unless a fault or a request intervenes.
@@ -211,14 +222,12 @@ void check_preemptions(Scene& scene, const Job& job) {
 void check_final_end(Scene& scene, const AttemptFacts& attempt, const Attempt& recorded,
                      const Job& job) {
   const bool stopped = recorded.state == JobState::kFailed && recorded.stop != StopCause::kNone;
-  if (stopped || job.starts >= kMostFruitlessStarts ||
+  if (stopped || lost_attempts(job) >= kMostLostAttempts ||
       !wants_restart(attempt, recorded, job.attempts->retried))
     return;
   // A job with a lease can always restart. Any other needs proof that its processes have stopped.
   const bool proven = undisturbed(scene, attempt, earlier(attempt.decided, 2 * kDelay));
-  const bool overdue = attempt.shortest_limit_s != 0 &&
-                       scene.world.now() - attempt.placed > attempt.shortest_limit_s * kSecond;
-  if (proven || (attempt.spec.requeue && !overdue))
+  if (proven || attempt.spec.requeue)
     scene.findings.broken(Rule::kOwedRestart, attempt.name(), " is ", name_of(recorded.state),
                           ", and the job does not restart: ", job.reason.text());
 }
@@ -290,6 +299,9 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
     scene.findings.broken(Rule::kHosts, attempt.name(), " ran on ", fold(attempt.hosts),
                           ", but its record has ", recorded.hosts);
   check_gpu_blame(scene, attempt, recorded);
+  if (recorded.state == JobState::kCompleted && job.attempts->lease_paused_s != 0 &&
+      !attempt.spec.recovery->expedite)
+    scene.report.coverage.count(Situation::kOutlivedLease);
   if (!attempt.epilogs_owed.empty() && undisturbed(scene, attempt, earlier(attempt.placed, kDelay)))
     scene.findings.broken(Rule::kEpilog, attempt.name(), " is over before its epilog on ",
                           *attempt.epilogs_owed.begin());

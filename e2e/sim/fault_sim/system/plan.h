@@ -53,6 +53,7 @@ namespace xce::sim {
   F(kUnkillable, "unkillable", kHostFault, 1)               \
   F(kControllerFault, "controller-fault", kClusterFault, 5) \
   F(kOutage, "outage", kClusterFault, 2)                    \
+  F(kLongOutage, "long-outage", kClusterFault, 1)           \
   F(kSlowDisks, "slow-disks", kClusterFault, 1)             \
   F(kHungDisk, "hung-disk", kClusterFault, 1)               \
   F(kCorruptState, "corrupt-state", kClusterFault, 1)       \

@@ -61,6 +61,9 @@ class JobProgram final : public Program {
     tell(stopped ? "is stopped" : "continues");
     execution_.stopped = stopped;
     execution_.was_stopped = true;
+    const uint64_t now = scene_.world.now();
+    if (!stopped) execution_.stopped_for += now - execution_.stopped_at;
+    execution_.stopped_at = now;
     process_.set_frozen(stopped);
     if (stopped) return checks_.stopped(attempt_, execution_);
     checks_.continued(attempt_, execution_);

@@ -14,6 +14,8 @@ namespace xce::sim {
 
 inline constexpr uint64_t kForever = UINT64_MAX / 2;
 inline constexpr uint64_t kGpuNoticeTime = 250 * kMs;  // until a worker knows of a failed GPU
+// A silence is counted from the last heartbeat, which is up to this much older.
+inline constexpr uint64_t kHeartbeat = 1500 * kMs, kFastHeartbeat = 800 * kMs;
 
 struct Trouble {
   enum Kind {
@@ -43,6 +45,9 @@ struct Silence {
   uint64_t length = 0;
   bool by_host = false;  // at least partly
   bool fatal = false;    // it includes a power cut or damage
+
+  // By a clock that runs 10% fast.
+  bool may_outlast(uint64_t lease) const { return length + kHeartbeat >= lease / 11 * 10; }
 };
 
 class Troubles {
