@@ -172,7 +172,7 @@ end:
   :: d_step { to_host[SECOND] == STOPPING && task == NONE && status[SECOND] == NONE ->
        status[SECOND] = ORDER; to_host[SECOND] = NONE }
   :: d_step { to_host[SECOND] == STOPPING && step_can_be_stopped ->
-       step_cause = (step_record == LOST -> LEASE : ORDER); to_host[SECOND] = NONE }
+       step_cause = (step_record == LOST -> SHUTDOWN : ORDER); to_host[SECOND] = NONE }
   :: d_step { task == RUNNING && step_cause != NONE && !step_unsupervised ->
        printf("task: is stopped (%e), saves and exits with 0\n", step_cause);
        task = SAVED; note_stopper(step_cause) }
@@ -188,7 +188,7 @@ end:
        link = CLOSED }
   :: d_step { step_unsupervised && task == RUNNING && (link != OPEN || !KILLS_PARENT_FIRST) ->
        printf("second host: kills the task\n");
-       task = KILLED; note_stopper(LEASE) }
+       task = KILLED; note_stopper(SHUTDOWN) }
   od
 }
 
@@ -221,21 +221,21 @@ active proctype environment() {
   :: d_step { ANY_SCRIPT && script == RUNNING && task_stopped_by == ORDER ->
        printf("script: sees the task end through a pipe, and exits with 0\n");
        exit_script(SUCCEEDED, true) }
-  :: d_step { ANY_SCRIPT && script == RUNNING && task == SAVED && task_stopped_by == LEASE ->
+  :: d_step { ANY_SCRIPT && script == RUNNING && task == SAVED && task_stopped_by == SHUTDOWN ->
        printf("script: sees the task end through a pipe, and exits with 0\n");
        exit_script(SUCCEEDED, script_signalled);
        observe(truth, (script_signalled -> INTERRUPTED : BYPASSED)) }
 
-  /* Stops. LEASE also represents a shutdown and a restore. */
+  /* Stops. SHUTDOWN also represents a restore and the death of a guard. */
   :: d_step { !stop_ordered && outcome == NONE ->
        printf("controller: orders a stop\n");
        on_order() }
   :: d_step { FIRST_HOST_FAULTS && shepherd_can_decide && script == RUNNING ->
-       printf("first host: the lease or the time limit expires\n");
+       printf("first host: shuts down, or the time limit expires\n");
        decide() }
   :: d_step { step_can_be_stopped ->
-       printf("second host: the lease expires\n");
-       step_cause = LEASE }
+       printf("second host: shuts down\n");
+       step_cause = SHUTDOWN }
   :: d_step { step_can_be_stopped ->
        printf("second host: the job's time limit expires\n");
        step_cause = JOB_LIMIT }
@@ -244,7 +244,7 @@ active proctype environment() {
        step_cause = STEP_LIMIT }
   :: d_step { task == RUNNING && link == CLOSED && step_can_be_stopped ->
        printf("xce_step: gives up srun, and stops the task\n");
-       task = SAVED; note_stopper(LEASE) }
+       task = SAVED; note_stopper(SHUTDOWN) }
 
   /* Faults. A process that is down for a while is a process that takes no action for a while. */
   :: LOSE(to_host, FIRST)
@@ -265,16 +265,16 @@ active proctype environment() {
        printf("fault: the script's shepherd crashes\n");
        lose_script() }
   :: d_step { task != NONE && status[SECOND] == NONE && !step_unsupervised ->
-       printf("fault: the step's shepherd crashes, or hangs past its lease\n");
+       printf("fault: the step's shepherd crashes\n");
        step_unsupervised = true }
   :: d_step { FIRST_HOST_FAULTS && srun_is_alive ->
        printf("fault: srun crashes\n");
        srun = FAILED; link = CLOSED }
   :: d_step { FIRST_HOST_FAULTS && script == RUNNING ->
-       printf("fault: the script's shepherd hangs past its lease; the guard kills the script\n");
+       printf("fault: the script's shepherd is killed; the guard kills the script\n");
        exit_script(KILLED, true) }
   :: d_step { FIRST_HOST_FAULTS && !KILLS_PARENT_FIRST && ANY_SCRIPT && srun_is_alive ->
-       printf("fault: the script's shepherd hangs past its lease; the guard kills srun first\n");
+       printf("fault: the script's shepherd is killed; the guard kills srun first\n");
        return_from_srun(FAILED); link = CLOSED }
 
 #ifdef LIVENESS

@@ -10,7 +10,7 @@ mtype = {
   OPEN, CLOSED,                              /* the link from xce_step to srun */
   STOPPING, EXITED,                          /* verdicts */
   COMPLETED, STOPPED, LOST,                  /* outcomes, with FAILED; STOPPED may run again */
-  ORDER, LEASE, JOB_LIMIT, STEP_LIMIT,       /* why a step is stopped */
+  ORDER, SHUTDOWN, JOB_LIMIT, STEP_LIMIT,    /* why a step is stopped */
   FINISHED_FIRST, FINISHED, INTERRUPTED, BYPASSED
 };
 
@@ -33,7 +33,7 @@ bool script_signalled;
 
 /* The second host. */
 mtype task, step_cause;
-bool step_unsupervised; /* its shepherd has crashed or hangs */
+bool step_unsupervised; /* its shepherd has crashed */
 
 /* Set once, when the faults cease. A silent host never sends or receives again. */
 bool calm, silent[2];
@@ -61,7 +61,7 @@ bool step_cut_short; /* when srun returned */
 #define step_has_ended (step_record != NONE && !step_is_live)
 #define script_has_record (status[FIRST] != NONE && status[FIRST] != STOPPING)
 #define stop_has_begun \
-  (stop_ordered || verdict == STOPPING || step_cause == LEASE || step_cause == JOB_LIMIT)
+  (stop_ordered || verdict == STOPPING || step_cause == SHUTDOWN || step_cause == JOB_LIMIT)
 
 /* A step's own time limit is not a stop of the job: the script decides what follows. */
 inline return_from_srun(result) {

@@ -45,7 +45,8 @@ inline on_script_report(report) {
 
 inline on_step_end() {
   if
-  :: outcome == NONE && (step_record == LOST || step_record == LEASE || step_record == JOB_LIMIT) ->
+  :: outcome == NONE &&
+     (step_record == LOST || step_record == SHUTDOWN || step_record == JOB_LIMIT) ->
      on_order()
   :: else
   fi

@@ -158,5 +158,27 @@ class EachRuleIsNeededTest(ModelTest):
         self.assert_refuted(model, "every_stop_ends", "the faults cease")
 
 
+class LeaseTest(ModelTest):
+    def test_attempts_never_overlap_and_only_lost_ones_are_killed(self) -> None:
+        model = self.build("lease.pml")
+        self.assert_holds(model, "attempts_never_overlap")
+        self.assert_holds(model, "current_attempt_is_never_killed")
+        self.assert_refuted(model, "never_continues", "renews the expired lease")
+        self.assert_refuted(model, "never_restarts", "starts the second attempt")
+        self.assert_refuted(model, "never_continues_after_restore", "is restored")
+
+    def test_each_rule_is_needed(self) -> None:
+        for switch, event in {
+            "NO_MARGIN": "gives up the first attempt",
+            "NO_JOIN_FIRST": "renews the expired lease",
+            "NO_KILL_FIRST": "reads the state",
+            "NO_ORDERS_FIRST": "orders the kill",
+            "NO_RESTORE_WAIT": "is restored",
+        }.items():
+            with self.subTest(switch):
+                model = self.build("lease.pml", switch)
+                self.assert_refuted(model, "attempts_never_overlap", event)
+
+
 if __name__ == "__main__":
     unittest.main()
