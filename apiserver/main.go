@@ -65,9 +65,6 @@ func main() {
 	if err != nil {
 		fail(exitUsage, err)
 	}
-	if settings.Warning != nil {
-		log.Warn(fmt.Sprintf("ignoring a part of %s: %v", settings.File, settings.Warning))
-	}
 	code := run(settings, log)
 	_ = log.Sync() // stderr may be no file
 	os.Exit(code)

@@ -20,7 +20,6 @@ type Config struct {
 	PortFile          string  `yaml:"-"`
 	File              string  `yaml:"-"` // from which the settings were read
 	CheckOnly         bool    `yaml:"-"`
-	Warning           error   `yaml:"-"` // mistakes in the file that do not prevent a start
 	LogLevel          string  `yaml:"log_level"`
 	ControllerMetrics string  `yaml:"controller_metrics"`
 	ExitIfUnreachable bool    `yaml:"exit_if_unreachable"`
@@ -154,9 +153,6 @@ func Load(args []string, env func(string) string, version string, out io.Writer)
 	if err != nil {
 		return nil, err
 	}
-	if config.Warning != nil && given.CheckOnly {
-		return nil, fmt.Errorf("--config %s: %w", file, config.Warning)
-	}
 	config.File = file
 	if masters := env("XCE_MASTERS"); masters != "" {
 		config.Backend.Peers = []string{masters}
@@ -171,7 +167,9 @@ func Load(args []string, env func(string) string, version string, out io.Writer)
 		config.DataDir = env("STATE_DIRECTORY") // of systemd
 	}
 	_ = ParseFlags(flagsFor(config, &file, &showVersion), args) // as before, over what the file and the environment say
-	config.Warning = errors.Join(config.Warning, written.lostRestrictions(config))
+	if err := written.lostRestrictions(config); err != nil {
+		return nil, fmt.Errorf("--config %s: %w", file, err)
+	}
 	return config, config.check()
 }
 

@@ -63,12 +63,10 @@ func TestAnEmptyPeersFlagIsGivenOn(t *testing.T) {
 	require.Equal(t, []string{""}, config.Backend.Peers, "the C parser says what is wrong with it")
 }
 
-func TestASecondDocumentIsOnlyAWarningAtTheStart(t *testing.T) {
+func TestASecondDocumentIsRefusedAtTheStart(t *testing.T) {
 	for _, second := range []string{"log_level: debug\n", "{\n"} {
-		config, err := load("--config", file(t, "log_level: warn\n---\n"+second))
-		require.NoError(t, err)
-		require.Equal(t, "warn", config.LogLevel)
-		require.ErrorContains(t, config.Warning, "line ")
+		_, err := load("--config", file(t, "log_level: warn\n---\n"+second))
+		require.ErrorContains(t, err, "line ")
 	}
 }
 

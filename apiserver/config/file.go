@@ -25,7 +25,7 @@ func readFile(path string) ([]byte, error) {
 	return data, err
 }
 
-// decode refuses unknown keys. It warns about a second YAML document, which nothing reads.
+// decode refuses unknown keys, and a second YAML document, which nothing reads.
 func decode(data []byte, config *Config) error {
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	decoder.KnownFields(true)
@@ -37,10 +37,6 @@ func decode(data []byte, config *Config) error {
 		var next yaml.Node
 		if err = decoder.Decode(&next); err == nil && next.Content[0].Tag != "!!null" {
 			err = fmt.Errorf("line %d: a second YAML document begins here; remove the ---", next.Line)
-		}
-		if err != nil && !errors.Is(err, io.EOF) {
-			config.Warning = err
-			return nil
 		}
 	}
 	if errors.Is(err, io.EOF) {

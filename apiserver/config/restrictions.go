@@ -42,7 +42,8 @@ func (w writtenKeys) add(node *yaml.Node, section string) error {
 		return err
 	}
 	for name, value := range entries {
-		w[strings.TrimPrefix(section+"."+name, ".")] = value.ShortTag() != "!!null"
+		w[strings.TrimPrefix(section+"."+name, ".")] = value.ShortTag() != "!!null" &&
+			(value.Kind != yaml.ScalarNode || value.Value != "")
 	}
 	return nil
 }
@@ -75,8 +76,7 @@ func (w writtenKeys) checkSignOn(c *Config) error {
 	return nil
 }
 
-// lostRestrictions describes the other restricting keys that have no value, or returns nil. Release
-// 0.5 accepted these, so they cannot be refused.
+// lostRestrictions refuses the other restricting keys if neither the file nor a flag gives a value.
 func (w writtenKeys) lostRestrictions(c *Config) error {
 	effects := map[string]string{}
 	if c.Auth.KeyFile == "" {
@@ -94,7 +94,7 @@ func (w writtenKeys) lostRestrictions(c *Config) error {
 	var lost []error
 	for _, key := range slices.Sorted(maps.Keys(effects)) {
 		if hasValue, isWritten := w[key]; isWritten && !hasValue {
-			lost = append(lost, fmt.Errorf("%s has no value, so %s", key, effects[key]))
+			lost = append(lost, fmt.Errorf("%s has no value, so %s; give one, or remove the key", key, effects[key]))
 		}
 	}
 	return errors.Join(lost...)

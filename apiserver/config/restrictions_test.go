@@ -40,7 +40,7 @@ func fileWith(key, value string) string {
 // A new key fails this test until it has a rule, or is listed as harmless.
 func TestNoKeyLosesItsRestrictionSilently(t *testing.T) {
 	refused := strings.Fields("user_groups viewer_groups user_domains user_map min_uid")
-	warned := strings.Fields("auth auth.key_file auth.issuer auth.audience user_claim")
+	lost := strings.Fields("auth auth.key_file auth.issuer auth.audience user_claim")
 	// Without a value, these grant nothing, keep a default limit, or stop the server from working.
 	harmless := strings.Fields(`listen log_level controller_metrics exit_if_unreachable data_dir
 		https limits backend auth.portals auth.oidc issuer client_id client_secret_file public_url
@@ -50,18 +50,16 @@ func TestNoKeyLosesItsRestrictionSilently(t *testing.T) {
 		section, _, _ := strings.Cut(key, ".")
 		for _, nothing := range []string{"", "\n      # - hpc", "null", "~"} {
 			path := file(t, fileWith(key, nothing))
-			config, err := load("--config", path)
+			_, err := load("--config", path)
 			_, checkErr := load("--check-config", "--config", path)
 			assert.Equal(t, err, checkErr, key)
 			switch {
 			case slices.Contains(refused, name):
 				assert.ErrorContains(t, err, key+" is empty")
-			case slices.Contains(warned, name):
-				require.NoError(t, err, key)
-				assert.ErrorContains(t, config.Warning, key+" has no value")
+			case slices.Contains(lost, name):
+				assert.ErrorContains(t, err, key+" has no value")
 			default:
 				require.NoError(t, err, key)
-				assert.NoError(t, config.Warning, key)
 				assert.True(t, slices.Contains(harmless, name) || slices.Contains(harmless, section), key)
 			}
 		}
@@ -86,7 +84,8 @@ func TestAnEmptyKeyIsRefusedOnlyIfItWouldAdmitMore(t *testing.T) {
 			assert.ErrorContains(t, err, refusal, settings)
 		}
 	}
-	config, err := load("--auth-key=k", "--config", file(t, "auth: {key_file: , oidc: {user_groups: }}"))
-	require.NoError(t, err, "single sign-on is off")
-	assert.NoError(t, config.Warning, "the flag gives the key")
+	_, err := load("--auth-key=k", "--config", file(t, "auth: {key_file: , oidc: {user_groups: }}"))
+	require.NoError(t, err, "single sign-on is off, and the flag gives the key")
+	_, err = load("--config", file(t, `auth: {key_file: k, audience: ""}`))
+	assert.ErrorContains(t, err, "auth.audience has no value")
 }
