@@ -301,7 +301,8 @@ void Connection::on_handle_closed(uv_handle_t* handle) {
 
 const char* Connection::check_deadlines(uint64_t now_ms) {
   const char* why = nullptr;
-  if (phase_ == Phase::kPreamble && now_ms - phase_since_ms_ > limits_->preamble_ms)
+  if (phase_ == Phase::kPreamble &&
+      now_ms - phase_since_ms_ > (handshake_begun() ? limits_->handshake_ms : limits_->preamble_ms))
     why = "did not send anything";
   if (phase_ == Phase::kHello && now_ms - phase_since_ms_ > limits_->hello_ms)
     why = "did not send its hello request";

@@ -34,7 +34,8 @@ struct Limits {
   int64_t low_water_bytes = 256 * 1024;    // a blocked push goes on below this
   int64_t user_bytes = 32 * 1024 * 1024;   // unsent and half received, a user
   int64_t all_bytes = 512 * 1024 * 1024;   // the same, all users together
-  uint64_t preamble_ms = 5000;             // for the TLS handshake and the preamble
+  uint64_t preamble_ms = 5000;             // for the preamble, or the start of a TLS handshake
+  uint64_t handshake_ms = 30000;           // instead, once that has started; for starved machines
   uint64_t hello_ms = 10000;               // until the first request has been read
   uint64_t frame_ms = 10000;               // from a frame's first byte to its last
   uint64_t linger_ms = 1000;               // for the other side to read our last words

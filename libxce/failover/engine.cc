@@ -378,6 +378,7 @@ void Engine::tick(int64_t now_ms) {
     if (found == races_.end()) continue;
     Race& race = found->second;
     if (now_ms_ >= race.give_up_ms) {
+      if (purpose == kForLink) ++silent_races_;
       for (const auto& [id, target] : std::map<ConnectionId, Target>(race.running)) {
         if (purpose == kForLink) spares_.remove(id, /*refused=*/false, now_ms_);
         release(id);

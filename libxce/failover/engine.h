@@ -240,7 +240,7 @@ class Engine {
     std::map<ConnectionId, Target> running;
     int64_t next_launch_ms = 0, give_up_ms = 0;
     bool told = false;  // that nobody has answered yet: to a call whose time was up
-    // A lease holder dials all of these again at redial_ms. Empty for other races.
+    // The search for a primary dials all of these again at redial_ms. Empty for other races.
     std::vector<Target> redial;
     int64_t redial_ms = 0;
   };
@@ -288,6 +288,7 @@ class Engine {
   void probe();
   void start_race(Purpose purpose, std::vector<Target> targets, int64_t give_up_ms);
   void launch(Purpose purpose);
+  int64_t next_redial_ms() const;
   void redial();
   void note_room(const Target& target, const ReplyHeader& hello);
   std::optional<Purpose> race_of(ConnectionId id) const;
@@ -317,6 +318,7 @@ class Engine {
   std::vector<Effect> effects_;
   bool watches_idle_ = false;
   int64_t spread_ms_ = 0;  // as the primary last said
+  int silent_races_ = 0;   // searches that have timed out since a controller last answered
   bool had_turn_ = false;  // since the last answer of a primary
 
   std::map<CallId, Call> calls_;

@@ -15,6 +15,8 @@ namespace {
 constexpr int64_t kStaggerMs = 250;  // until the next target joins a race
 constexpr int64_t kConnectMs = 2000, kProbeMs = 1000, kVisitMs = 3000;
 constexpr int64_t kPatientMs = 4000;  // instead of kConnectMs, when that was not enough for anybody
+constexpr int kMostDoublings = 4;     // of kConnectMs, while all controllers stay silent
+constexpr size_t kMostDialsToOne = 6;
 constexpr int64_t kProbePauseMs = 50;
 constexpr size_t kMaxLearned = 16;
 
@@ -47,22 +49,36 @@ void Engine::look_for_primary() {
       if (((failover_.tried >> i & 1u) != 0) == tried) add({i, "", 0});
   for (const Address& other : learned_) add({-1, other.host, other.port});
   // Not bounded by the calls' deadlines: the next call uses what this one has begun.
-  start_race(kForLink, std::move(targets),
-             now_ms_ + (failover_.round == 0 ? kConnectMs : kPatientMs) + more_patience_ms());
-  if (!config_.holds_lease) return;
+  const int64_t limit_ms = std::max(kConnectMs << std::min(silent_races_, kMostDoublings),
+                                    failover_.round == 0 ? 0 : kPatientMs);
+  start_race(kForLink, std::move(targets), now_ms_ + limit_ms + more_patience_ms());
   Race& race = races_.at(kForLink);
   race.redial = race.targets;
-  race.redial_ms = now_ms_ + worker_redial_ms(spread_ms_);
+  race.redial_ms = next_redial_ms();
+}
+
+int64_t Engine::next_redial_ms() const {
+  return now_ms_ +
+         (config_.holds_lease ? worker_redial_ms(spread_ms_) : kPatientMs + more_patience_ms());
 }
 
 // A silent controller keeps the race open for seconds, during which any controller may return. The
-// earlier connections stay in the race, because they may only be slow.
+// first connection to each and the latest ones stay in the race, because they may only be slow.
 void Engine::redial() {
   Race& race = races_.at(kForLink);
-  race.redial_ms = now_ms_ + worker_redial_ms(spread_ms_);
+  race.redial_ms = next_redial_ms();
+  if (waiting_.empty() && !config_.holds_lease) return;
   race.targets.resize(race.launched);
   race.targets.insert(race.targets.end(), race.redial.begin(), race.redial.end());
   while (race.launched < race.targets.size()) launch(kForLink);
+  for (const Target& target : race.redial) {
+    std::vector<ConnectionId> ids;
+    for (const auto& [id, to] : race.running)
+      if (to == target) ids.push_back(id);
+    if (ids.size() <= kMostDialsToOne) continue;
+    race.running.erase(ids[1]);
+    release(ids[1]);
+  }
 }
 
 // A full controller explains a failed search until it answers otherwise, another one serves, or the
@@ -76,6 +92,7 @@ void Engine::note_room(const Target& target, const ReplyHeader& hello) {
 
 void Engine::hello_answered(ConnectionId id, const Target& target, const ReplyHeader& reply) {
   note_room(target, reply);
+  silent_races_ = 0;
   const uint64_t old_cluster = failover_.cluster_id;
   CallState nobody;
   nobody.deadline_ms = INT64_MAX;

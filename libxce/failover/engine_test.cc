@@ -708,6 +708,27 @@ TEST_F(EngineTest, NoCallOutlastsItsDeadline) {
   }
 }
 
+TEST_F(EngineTest, AStarvedControllerGetsMoreAndMoreTimeForItsHandshake) {
+  constexpr int64_t kHandshakeMs = 20'000;
+  call(Category::kRead, 120'000);
+  std::vector<int64_t> dialled_ms;
+  for (size_t next = 0; hooks_.empty() && ended_.empty(); pass(100)) {
+    dialled_ms.resize(dialled_.size(), now_);
+    for (; next < dialled_ms.size() && now_ >= dialled_ms[next] + kHandshakeMs; ++next)
+      if (!hung_up(dialled_[next].connection)) reply(dialled_[next].connection, kHelloSeq);
+    EXPECT_LE(dialled_.size() - hung_up_.size(), 18u);
+  }
+  EXPECT_EQ(hooks_.size(), 1u);
+}
+
+TEST_F(EngineTest, ALongSearchStillFindsAControllerThatReturns) {
+  call(Category::kRead, 120'000);
+  pass(45'000);
+  const size_t before = dialled_.size();
+  pass(4100);
+  EXPECT_EQ(dialled_.size(), before + 3);
+}
+
 TEST_F(EngineTest, ASilentControllerCostsAStagger) {
   call(Category::kRead);
   pass(240);
