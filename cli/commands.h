@@ -93,6 +93,7 @@ void register_cluster(Registry* registry);       // hosts drain undrain host clu
 void register_members(Registry* registry, CLI::App* cluster);  // add remove replace backup
 void register_host_weight(Registry* registry, CLI::App* host);
 void register_slurm_release(Registry* registry, CLI::App* cluster);
+void register_cluster_name(Registry* registry, CLI::App* cluster);
 void register_pki(Registry* registry);                         // pki init, pki issue
 void register_up(Registry* registry);                          // up
 void register_down(Registry* registry);                        // down

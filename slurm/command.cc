@@ -15,10 +15,12 @@
 #include "frontend/session/terminal.h"
 #include "common/base/argv.h"
 #include "common/base/status_macros.h"
+#include "libxce/client/operations.h"
 #include "model/codes/access.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/parts.h"
 #include "model/fit/parts.h"
+#include "slurm/cluster_name.h"
 #include "submission/slurm/part_options.h"
 #include "submission/slurm/words.h"
 
@@ -114,6 +116,11 @@ constexpr std::string_view kOnlyWarnedVariables[] = {
 
 int error_exit_code = 1;
 int immediate_exit_code = 1;
+
+std::string& expected_clusters() {
+  static auto* const names = new std::string;
+  return *names;
+}
 
 // Leaves `to` alone if the variable is unset or empty.
 absl::Status read_numeric_variable(const char* name, int base, int least, int most, int* to) {
@@ -286,8 +293,6 @@ absl::StatusOr<Given> parse_script(const Command& command, const std::string& na
                                    const std::string& script, bool ignore_pbs) {
   std::vector<std::string> warnings;
   auto given = read_script_options(all_options(command), name, script, ignore_pbs, &warnings);
-  // Scripts often write other scripts, so such lines are worth a warning only to a user.
-  if (::isatty(2) == 1) warn_of_late_lines(name, script, &warnings);
   print_warnings(warnings);
   return given;
 }
@@ -328,13 +333,18 @@ int complain_of_usage(const Command& command, const absl::Status& status) {
   return command.usage_code;
 }
 
+void expect_clusters(const std::string& names) { expected_clusters() = names; }
+
 absl::StatusOr<std::unique_ptr<cli::Session>> connect(int deadline_ms) {
   cli::Connection connection;
   ASSIGN_OR_RETURN(connection.masters, cli::find_masters("", cli::config_files()));
   ASSIGN_OR_RETURN(connection.tls, cli::find_tls({}, cli::config_files()));
   connection.deadline_ms = deadline_ms;
   connection.notice = ::isatty(2) == 1;
-  return cli::Session::open(connection);
+  ASSIGN_OR_RETURN(std::unique_ptr<cli::Session> session, cli::Session::open(connection));
+  set_cluster_name(client::cluster_name(session->ctx()));
+  RETURN_IF_ERROR(check_clusters(expected_clusters()));
+  return session;
 }
 
 int complain(const std::string& text) {

@@ -57,6 +57,9 @@ std::string usage_text(const Command& command);  // for --usage
 // Says what is wrong with the options, if nobody has. Gives the exit code.
 int complain_of_usage(const Command& command, const absl::Status& status);
 
+// The value of --clusters. From now on, connect() refuses a cluster with another name.
+void expect_clusters(const std::string& names);
+
 // Reads give up after this: clients of Slurm wait for 10 s.
 inline constexpr int kReadMs = 8000;
 // Tells people at a terminal when it has to wait; programs take every word for an error.

@@ -54,6 +54,7 @@ int run(const Command& command, const std::vector<std::string>& words) {
   if (const absl::Status applied = apply_submit_variables(command); !applied.ok())
     return complain_of_usage(command, applied);
   given->add(*typed);
+  expect_clusters(given->text(given->has("cluster") ? "cluster" : "clusters"));
   if (const auto code = check_json_option(*given)) return *code;
   if (given->has("verbose") && !command.first_word_ends_options && command.run != scancel().run)
     print_options(command, *given);

@@ -150,15 +150,18 @@ func TestSubmitConvertsAScriptFromWindows(t *testing.T) {
 	require.NotContains(t, w.Body.String(), "notices")
 }
 
-func TestSubmitReportsIgnoredDirectives(t *testing.T) {
+func TestSubmitRefusesDirectivesThatWereNotApplied(t *testing.T) {
 	s := newServer(t)
 	for script, notice := range map[string]string{
-		`#!/bin/sh\n#SBATCH -c 4\ntrue`:             "#SBATCH lines are ignored.*fields.*with sbatch",
-		`\ufeff#!/bin/sh\r\n#XCE\t-c 4\r\ntrue\r\n`: "line endings.*#XCE lines are ignored.*with xce submit",
+		`#!/bin/sh\n#SBATCH -c 4\ntrue`:             "#SBATCH lines are not read.*fields.*with sbatch",
+		`\ufeff#!/bin/sh\r\n#XCE\t-c 4\r\ntrue\r\n`: "#XCE lines are not read.*with xce submit",
 	} {
 		body := `{"script": "` + script + `"}`
-		require.Regexp(t, notice, s.do("POST", "/api/v1/jobs", body).Body.String())
-		w := s.do("POST", "/api/v1/jobs?directives=applied", body)
+		w := s.do("POST", "/api/v1/jobs", body)
+		require.Equal(t, 400, w.Code)
+		require.Regexp(t, notice, w.Body.String())
+		require.Contains(t, w.Body.String(), "script_directives_ignored")
+		w = s.do("POST", "/api/v1/jobs?directives=applied", body)
 		require.Equal(t, 201, w.Code, w.Body.String())
 		require.NotContains(t, w.Body.String(), "ignored")
 	}

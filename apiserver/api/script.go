@@ -63,7 +63,7 @@ type notice struct {
 }
 
 // convertScript has libxce undo what editors on Windows do to a script, and puts the result into
-// the submission. It returns notices about that, and about option lines unless they were applied.
+// the submission. It returns notices about that, and refuses option lines unless they were applied.
 // This reads no options, so it is cheap and needs no turn.
 func (s *Server) convertScript(ctx context.Context, script string, applied bool, submission object) ([]notice, error) {
 	if err := model.ClientLeft(ctx); err != nil || script == "" {
@@ -82,8 +82,9 @@ func (s *Server) convertScript(ctx context.Context, script string, applied bool,
 		return notices, nil
 	}
 	command := map[string]string{"#SBATCH": "sbatch", "#XCE": "xce submit"}[*answer.Directives]
-	text := "the script's " + *answer.Directives + " lines are ignored; turn them into fields with " +
-		"POST /api/v1/submissions/parse, or submit the script with " + command
+	text := "the script's " + *answer.Directives + " lines are not read here; turn them into fields with " +
+		"POST /api/v1/submissions/parse and add ?directives=applied, or submit the script with " + command
 	arguments := map[string]string{"directives": *answer.Directives, "command": command}
-	return append(notices, notice{text, "script_directives_ignored", arguments}), nil
+	reason := model.Reason{Code: "script_directives_ignored", Arguments: arguments, RetryClass: model.RetryNever}
+	return nil, &model.Error{Status: model.StatusInvalid, Code: "E_XCE_INVALID", Message: text, Reason: reason, Outcome: model.NotApplied}
 }

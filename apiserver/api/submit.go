@@ -24,7 +24,7 @@ type Submission struct {
 
 type submitInput struct {
 	IdempotencyKey string `header:"Idempotency-Key" maxLength:"255" doc:"unique key that makes retries safe: repeating the request with this key does not create a duplicate job"`
-	Directives     string `query:"directives" enum:"applied" doc:"set to 'applied' if you have already copied the script's #XCE or #SBATCH options into the request's fields. This suppresses the notice that those lines are ignored."`
+	Directives     string `query:"directives" enum:"applied" doc:"set to 'applied' if you have already copied the script's #XCE or #SBATCH options into the request's fields. Otherwise a script with such lines is refused."`
 	Body           passed[Submission]
 }
 
@@ -51,8 +51,8 @@ func (s *Server) registerSubmit(api huma.API, op huma.Operation) {
 	s.schemas["Submission"].PrecomputeMessages()
 	op.MaxBodyBytes = s.options.BodyBytes
 	op.Description = "With an Idempotency-Key, the request can be repeated without creating a " +
-		"second job, even across restarts and failovers. #XCE and #SBATCH lines in the script " +
-		"are ignored, and the response warns about them. POST /api/v1/submissions/parse " +
+		"second job, even across restarts and failovers. A script with #XCE or #SBATCH lines " +
+		"is refused without directives=applied. POST /api/v1/submissions/parse " +
 		"turns them into fields."
 	op.Responses["200"] = &huma.Response{Description: "an earlier request with this " +
 		"Idempotency-Key already created the job", Content: map[string]*huma.MediaType{

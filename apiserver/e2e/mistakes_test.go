@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -11,20 +10,10 @@ import (
 func TestEachKindOfChangeNamesItsLikelyMistakes(t *testing.T) {
 	c, _, waiting := clusterWithWaitingJob(t)
 	c.xce("pool", "add", "p", "--provider", "/bin/true", "--cpus", "1", "--max", "0", "--hosts", "g1", "--gres", "gpu:a100:1")
-	c.eventually(time.Minute, "a scheduler answers", func() bool {
-		status, _, _ := c.do("POST", "/api/v1/submissions/dry-run", exclusiveJob, "")
-		return status == 200
-	})
 	job := fmt.Sprint("jobs/", waiting)
 	series := c.submit(`{"command": ["true"], "name": "nightly", "calendar": "@yearly"}`)
-	const typo, hint = `"gres": {"gpu:A100": 1}`, "but there is gpu:a100"
 	const window = `"hosts": ["host1"], "start_time": "2100-01-01T00:00:00Z", "end_time": "2100-01-02T00:00:00Z"`
 	for _, one := range []struct{ method, path, body, notice string }{
-		{"POST", "jobs", `{"command": ["true"], ` + typo + `}`, hint},
-		{"POST", "submissions/dry-run", `{"command": ["true"], ` + typo + `}`, hint},
-		{"POST", "submissions/dry-run", `{"command": ["true"], "stdout_path": "~/o"}`, "stdout_path ~/o: '~' is not"},
-		{"PATCH", job, `{` + typo + `}`, hint},
-		{"PATCH", job, `{"begin_time": "2020-01-01T00:00:00Z"}`, "the time in begin_time was"},
 		{"PATCH", job, `{"priority": 1}`, ""},
 		{"POST", job + "/kill", "", ""},
 		{"POST", fmt.Sprint("jobs/", series, "/kill"), "", "(nightly) was recurring on the schedule '@yearly'"},

@@ -50,7 +50,7 @@ export async function timeLimitWarning(filter, limitS) {
 
 /** From a dry run of a job with the same resources. @param {Resource} job */
 export async function fitWarning({ queue, nodes, cpus, memory_mb, gres }) {
-  const body = { command: ["true"], queue, nodes, cpus, memory_mb, gres },
+  const body = { command: ["true"], queue, nodes, cpus, memory_mb, gres, wait_for_hosts: true },
     request = { method: "POST", body };
   const answer = await ask("/api/v1/submissions/dry-run", request).then(
     (reply) => reply.json(),

@@ -94,7 +94,7 @@ TEST_F(Backup, UnderLoadAndRestored) {
   spec.args = args;
   spec.nargs = 1;
   spec.work_dir = cluster_->dir().c_str();
-  spec.cpus = 1000;
+  spec.options.begin_ms = 4'102'444'800'000;  // in 2100
   spec.submit_key = "waiting-1";
   const int64_t waiting = client.submit(spec);
   ASSERT_GT(waiting, 0);

@@ -156,7 +156,7 @@ TEST_F(ClockCorrections, AStepDuringARestartOrFailoverIsNotBilled) {
     cluster_.reset();
     start_with(controllers);
     const int64_t began_ms = now_ms();
-    const std::string id = submit({"--time", "600"}, "until [ -e go ]; do sleep 0.1; done");
+    const std::string id = submit({"--time", "600s"}, "until [ -e go ]; do sleep 0.1; done");
     ASSERT_TRUE(reaches(id, "RUNNING"));
     ASSERT_TRUE(wait_until(
         [&] { return access((cluster_->data_dir(0) + "/clock-anchor").c_str(), F_OK) == 0; },

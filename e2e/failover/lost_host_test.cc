@@ -278,7 +278,7 @@ TEST_F(LostHost, AnOutageOfTheWholeClusterLongerThanTheLease) {
       xce({"submit", "--workdir", work(), "--", "/bin/sh", "-c",
            "echo ran >> plain; while [ ! -e gate ]; do sleep 0.05; done; exit 7"});
   const Finished limited =
-      xce({"submit", "--workdir", work(), "--time", "4", "--", "/bin/sleep", "600"});
+      xce({"submit", "--workdir", work(), "--time", "4s", "--", "/bin/sleep", "600"});
   ASSERT_EQ(plain.code, 0) << plain.err;
   ASSERT_EQ(limited.code, 0) << limited.err;
   ASSERT_TRUE(reaches(2, XCE_JOB_RUNNING));

@@ -143,7 +143,7 @@ TEST_F(Step, CtrlCEndsTheStepAndNotTheJob) {
 
 // Nobody is there to say that the job has ended.
 TEST_F(Step, EndsAtItsJobsTimeLimitWithoutControllers) {
-  ASSERT_NO_FATAL_FAILURE(start_with_job(1, {"-t", "6"}));
+  ASSERT_NO_FATAL_FAILURE(start_with_job(1, {"-t", "6s"}));
   ASSERT_NO_FATAL_FAILURE(
       start_run({"--all-hosts", "--", "sh", "-c", "echo $$ > $XCE_HOST; exec sleep 600"}));
   const std::string first = process("host1"), second = process("host2");

@@ -85,7 +85,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"", "BcastExclude BcastParameters SbcastParameters", kNoEquivalent,
      "sbcast copies only the named file, uncompressed, to the path that it is given"},
     {"", "BurstBufferParameters BurstBufferType", kNoEquivalent, kNoBurstBuffers},
-    {"", "ClusterName", kNoEquivalent, "the cluster's name is always xce", "xce"},
+    {"", "ClusterName", kNoEquivalent, "choose a simpler name with 'xce cluster name'"},
     {"", "CpuFreqDef CpuFreqGovernors GpuFreqDef PowerParameters PowerPlugin", kNoEquivalent,
      "XCE does not change frequencies or cap power"},
     {"", "DefCpuPerGPU JobDefaults", kNoEquivalent, kFilterDefault, "0"},

@@ -15,11 +15,8 @@
 #include "libxce/client/local_names.h"
 #include "libxce/client/operations.h"
 #include "model/access/roles.h"
-#include "model/codes/site.h"
-#include "model/configuration/pool_rules.h"
 #include "model/review/likely_mistakes.h"
 #include "model/review/pool_hosts.h"
-#include "model/review/similar_resources.h"
 #include "model/review/undefined_names.h"
 #include "model/text/words.h"
 
@@ -85,22 +82,6 @@ bool may_learn_names(xcecli_ctx_t ctx, CheckBudget* budget) {
 }
 
 }  // namespace
-
-std::vector<std::string> resource_hints(xcecli_ctx_t ctx, const JobSpec& spec) {
-  if (spec.gres.empty() && spec.options->task_gres.empty() && spec.options->total_gpus.empty())
-    return {};
-  CheckBudget budget(ctx, kCheckBudgetMs);
-  HostsAndPolicies found = read_hosts(ctx, &budget);
-  for (const Policy& policy : found.policies) {
-    if (policy.kind == PolicyKind::kPool)
-      found.hosts.emplace_back().attrs = shape_of(policy.pool, "");
-  }
-  return cli::similar_resources(spec, found.hosts);
-}
-
-bool may_lack_resources(const CodedText& notice) {
-  return !notice.empty() && !notice.is(code::kFilterMessage);
-}
 
 std::vector<std::string> setting_mistakes(xcecli_ctx_t ctx, const Configuration& changed) {
   CheckBudget budget(ctx, kCheckBudgetMs);

@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "model/types/coded_text.h"
 #include "model/types/command.h"
 #include "model/types/job.h"
 #include "xce/client.h"
@@ -18,12 +17,6 @@ namespace xce::client {
 // For all reads of one check together. A longer wait would hide a silent primary from the API
 // server, whose circuit breaker takes a successful call for a sign of health.
 inline constexpr int kCheckBudgetMs = 500;
-
-// As similar_resources() in model/review. It reads nothing for a job without generic resources.
-std::vector<std::string> resource_hints(xcecli_ctx_t ctx, const JobSpec& spec);
-// Whether a submission that was accepted with this notice needs the hints. The controllers warn of
-// a job that no host can run, so others need no read.
-bool may_lack_resources(const CodedText& notice);
 
 // As likely_mistakes() in model/review, with each record's name. It reads only what these records
 // need to be compared with.

@@ -158,7 +158,7 @@ void check_without_sbatch(const slurm::Given& given) {
   for (const char* option : {"nodelist", "exclude"}) {
     if (absl::StrContains(given.text(option), '/')) refuse(absl::StrCat("--", option, "=FILE"));
   }
-  if (given.has("chdir") && given.text("chdir").find_first_of("/~") != 0) {
+  if (!given.text("chdir").empty() && given.text("chdir").find_first_of("/~") != 0) {
     refuse("--chdir with a relative path");
   }
   if (given.has("mail-type") && !given.has("mail-user")) refuse("--mail-type without --mail-user");
@@ -171,7 +171,6 @@ JobSpec job_of_sbatch_script(const std::string& name, const std::string& script,
                              const cli::SubmitOptions& options, Warnings* warnings) {
   slurm::Given given = value_or_refuse(
       slurm::read_script_options(slurm::sbatch_options(), name, script, false, warnings));
-  slurm::warn_of_late_lines(name, script, warnings);
   slurm::Given typed;  // for all parts
   add_as_sbatch_options(options, &typed);
   given.add(typed);

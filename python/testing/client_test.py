@@ -26,30 +26,29 @@ class ClientTest(ClusterTest):
         wait_until("it is in the history", lambda: self.client.jobs(history=True, name="three"))
         self.assertEqual(self.client.output(job_id), "out\n")
 
-    def test_a_doubtful_sheet_and_a_shared_output_file_get_warnings(self):
-        self.addCleanup(self.cluster.end_jobs)
-        with self.assertLogs("xce", "WARNING") as logs:
-            self.client.submit(["true"], sheet="SRR1\nSRR2\nSRR3\n", stdout_path="one", hold=True)
-        self.assertEqual(len(logs.output), 2)
-        self.assertIn("looks like a row", logs.output[0])
-        self.assertIn("all tasks write to the same file", logs.output[1])
+    def test_likely_mistakes_are_refused(self):
+        for settings, refusal in [
+            ({"sheet": "SRR1\nSRR2\nSRR3\n"}, "looks like a row"),
+            ({"array": "1-3", "stdout_path": "one"}, "would write to the same file"),
+            ({"stdout_path": "$HOME/out"}, "only a shell would expand"),
+            ({"gpus": "h10:1"}, "has the resource gpu:h10"),
+        ]:
+            with self.subTest(settings), self.assertRaisesRegex(xce.Error, refusal):
+                self.client.submit(["true"], **settings)
 
-    def test_a_likely_mistake_gets_one_warning(self):
+    def test_a_job_inherits_the_umask_and_the_limits(self):
         self.addCleanup(self.cluster.end_jobs)
-        with self.assertLogs("xce", "WARNING") as logs:
-            for _ in range(2):
-                self.client.submit(["true"], work_dir="~/data", hold=True)
-        self.assertEqual(len(logs.output), 1)
-        self.assertRegex(logs.output[0], "work_dir .*~/data: '~' is not expanded")
+        self.addCleanup(os.umask, os.umask(0o027))
+        job = self.client.job(self.client.submit(["true"], work_dir="~/data", hold=True)).fields
+        self.assertEqual(int(job["umask"], 8), 0o027)
+        self.assertIn("STACK=", job["resource_limits"])
+        self.assertEqual(job["work_dir"], os.path.expanduser("~/data"))
 
-    def test_a_dry_run_and_the_end_of_a_series_get_warnings(self):
+    def test_the_end_of_a_series_gets_a_warning(self):
         job = self.client.submit(["true"], calendar="@yearly")
         with self.assertLogs("xce", "WARNING") as logs:
-            self.client.dry_run(["true"], work_dir="~/tried")
             self.client.cancel(job)
-        self.assertRegex(
-            "".join(logs.output), f"~/tried: '~' is not.*job {job} .* series has ended"
-        )
+        self.assertRegex("".join(logs.output), f"job {job} .* series has ended")
 
     def test_settings_in_the_form_of_options_are_explained(self):
         with self.assertRaisesRegex(TypeError, "gres takes a dictionary"):

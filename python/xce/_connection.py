@@ -33,11 +33,9 @@ def _warn_once(text: str) -> None:
 
 
 def _log_warnings(answer: dict[str, Any]) -> None:
-    """Reports doubtful values and rows of a sheet, shared output files and ended series."""
+    """Reports doubtful settings and ended series."""
     for text, coded in zip(answer.get("notices") or [], answer.get("notice_codes") or []):
-        if coded.get("reason_code") == "sample_sheet_warning":
-            log.warning("xce: %s", text)
-        elif coded.get("reason_code") == "likely_mistake":
+        if coded.get("reason_code") == "likely_mistake":
             _warn_once(text)
 
 

@@ -12,6 +12,7 @@
 #include "model/accounting/quota.h"
 #include "model/configuration/records.h"
 #include "model/json/json.h"
+#include "slurm/cluster_name.h"
 #include "slurm/commands/account_partitions.h"
 #include "slurm/commands/account_roles.h"
 #include "slurm/display/format.h"
@@ -306,7 +307,7 @@ absl::StatusOr<std::vector<Policy>> selected(AccountRequest request, const Accou
 }
 
 // Leaving out a selector would apply the change to more records.
-absl::Status check_selectors(const AccountRequest& request, AccountChange change, Words* warnings) {
+absl::Status check_selectors(const AccountRequest& request, AccountChange change) {
   if (!request.foreign_selector.empty())
     return absl::InvalidArgumentError("Unknown condition: " + request.foreign_selector);
   if (!request.empty_selector.empty())
@@ -316,10 +317,7 @@ absl::Status check_selectors(const AccountRequest& request, AccountChange change
   if (change == AccountChange::kAdd && request.entity->kind == AccountEntity::kAccount &&
       !request.users.empty())
     return absl::InvalidArgumentError("to add users, use 'add user NAME account=ACCOUNT'");
-  if (change != AccountChange::kAdd && !is_one_of(request.clusters, kClusterName))
-    warnings->push_back(absl::StrCat("cluster=", absl::StrJoin(request.clusters, ","),
-                                     " is taken to mean this cluster, ", kClusterName));
-  return absl::OkStatus();
+  return check_clusters(absl::StrJoin(request.clusters, ","));
 }
 
 }  // namespace
@@ -461,7 +459,7 @@ absl::StatusOr<std::vector<Policy>> changed(const AccountRequest& request, Accou
                                             const std::vector<Policy>& all, Words* warnings) {
   Words unread;
   if (warnings == nullptr) warnings = &unread;
-  RETURN_IF_ERROR(check_selectors(request, change, warnings));
+  RETURN_IF_ERROR(check_selectors(request, change));
   const AccountTable table(all);
   std::vector<Policy> records;
   if (request.entity->kind == AccountEntity::kCoordinator) return records;  // see changed_roles()

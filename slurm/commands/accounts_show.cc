@@ -15,6 +15,7 @@
 #include "common/base/status_macros.h"
 #include "model/accounting/queue_limits.h"
 #include "model/text/words.h"
+#include "slurm/cluster_name.h"
 #include "slurm/commands/account_partitions.h"
 #include "slurm/commands/account_roles.h"
 #include "slurm/display/account_row.h"
@@ -126,7 +127,7 @@ constexpr Field<AccountRow> kAccountFields[] = {
     {"Account", 0, "Account", 10, TEXT(row.of.account)},
     {"Acct", 0, "Account", 10, TEXT(row.of.account)},
     {"AdminLevel", 0, "Admin", 9, TEXT(row.admin_level)},
-    {"Cluster", 0, "Cluster", 10, TEXT(kClusterName)},
+    {"Cluster", 0, "Cluster", 10, TEXT(cluster_name())},
     {"ControlHost", 0, "ControlHost", 15, kUnset},
     {"ControlPort", 0, "ControlPort", 12, kUnset},
     {"Coordinators", 0, "Coord Accounts", 20, coordinators_text},
@@ -490,7 +491,7 @@ std::string dumped(const std::vector<Policy>& all, const AccessPolicy& access,
       by_parent[{table.chain(of).size(), of.user.empty() ? of.parent : of.account}] += line;
     }
   }
-  absl::StrAppend(&out, "Cluster - '", kClusterName, "':QOS='",
+  absl::StrAppend(&out, "Cluster - '", cluster_name(), "':QOS='",
                   absl::StrJoin(table.usable_qos({}), ","), "'\n");
   for (const auto& [parent, lines] : by_parent)
     absl::StrAppend(&out, "Parent - '", parent.second.empty() ? "root" : parent.second, "'\n",

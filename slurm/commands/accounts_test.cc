@@ -213,9 +213,9 @@ std::string warnings_of(const std::string& text, AccountChange change,
   return warnings.empty() ? "" : warnings[0];
 }
 
-TEST(Accounts, AChangeInAnotherClusterIsPointedOut) {
+TEST(Accounts, AChangeInAnotherClusterIsRefused) {
   EXPECT_THAT(warnings_of("user ann cluster=old", AccountChange::kRemove),
-              HasSubstr("cluster=old"));
+              HasSubstr("refused: No cluster 'old'"));
   EXPECT_EQ(warnings_of("user ann cluster=xce", AccountChange::kRemove), "");
 }
 

@@ -17,6 +17,7 @@
 #include "model/text/parse.h"
 #include "model/text/words.h"
 #include "model/types/gpu_fractions.h"
+#include "slurm/cluster_name.h"
 #include "slurm/command.h"
 #include "slurm/display/account_row.h"
 #include "slurm/display/budgets.h"
@@ -123,7 +124,7 @@ class LimitRecords {
     const CurrentUse& use = use_[key_of(policy) + queue_suffix(whole.association, partition)];
     std::vector<std::string> lines = {
         is_qos ? "QOS=" + policy.qos.name
-               : absl::StrCat("ClusterName=", kClusterName, " Account=", of.account,
+               : absl::StrCat("ClusterName=", cluster_name(), " Account=", of.account,
                               " UserName=", cli::printable(of.user),
                               " Partition=", absl::StrJoin(of.queues, ",")),
         budgets_and_use(policy),

@@ -10,6 +10,7 @@
 #include "frontend/text/slurm_settings.h"
 #include "model/text/parse.h"
 #include "model/types/host_names.h"
+#include "slurm/cluster_name.h"
 #include "slurm/display/format.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/show.h"
@@ -35,7 +36,7 @@ struct HostEvent {
 #define TEXT(...) []([[maybe_unused]] const HostEvent& row) -> std::string { return __VA_ARGS__; }
 constexpr auto kEventStart = TEXT(time_text(*row.facts, row.start_ms(), "Unknown"));
 constexpr Field<HostEvent> kEventFields[] = {
-    {"Cluster", 0, "Cluster", 10, TEXT(row.facts->cluster)},
+    {"Cluster", 0, "Cluster", 10, TEXT(cluster_name())},
     {"Duration", 0, "Duration", 13, TEXT(row.duration())},
     {"End", 0, "TimeEnd", 19, TEXT("Unknown")},
     {"Event", 0, "Event", 7, TEXT("Node")},

@@ -420,7 +420,7 @@ Command sacct() {
           {"associations", 'x', kNeeded, kRefused, "", "use --accounts and --user"},
           {"batch-script", 'B', kNo, kHonoured, "", "print the batch scripts"},
           {"brief", 'b', kNo, kHonoured, "", "print fewer columns"},
-          {"clusters", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
+          {"clusters", 'M', kNeeded, Effect::kHonoured, "", "fail unless this is the cluster's name"},
           {"completion", 'c', kNo, kRefused, "",
            "remove the option; XCE has no separate job completion log"},
           {"constraints", 'C', kNeeded, kHonoured, "", "only jobs that requested these features"},

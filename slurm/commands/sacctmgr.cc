@@ -10,6 +10,7 @@
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "common/base/status_macros.h"
+#include "slurm/cluster_name.h"
 #include "slurm/commands/host_events.h"
 #include "slurm/display/show.h"
 #include "submission/slurm/words.h"
@@ -122,7 +123,7 @@ absl::StatusOr<int> apply(cli::Session& session, const Given& given, const Verb&
 // "dump CLUSTER File=PATH". There is one cluster, so its name only names the file.
 absl::StatusOr<int> dump_accounts(const std::vector<std::string>& words,
                                   const std::vector<Policy>& all, const AccessInfo& access) {
-  std::string cluster = kClusterName, path;
+  std::string cluster = cluster_name(), path;
   for (const std::string& word : words) {
     const cli::Setting one = cli::read_setting(word);
     if (one.value.empty() || begins_with("Cluster", one.key))

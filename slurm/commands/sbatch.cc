@@ -11,6 +11,7 @@
 #include "frontend/session/terminal.h"
 #include "frontend/session/waiter.h"
 #include "common/base/status_macros.h"
+#include "slurm/cluster_name.h"
 #include "submission/slurm/directives.h"
 #include "model/text/script.h"
 #include "slurm/commands.h"
@@ -93,7 +94,7 @@ int run(const Given& first_part) {
         const bool array = !job.array.empty();
         settle_script_files(&job);
         ASSIGN_OR_RETURN(const JobId id, submit(session, std::move(job)));
-        const std::string cluster = given.text("clusters");
+        const std::string cluster = given.text("clusters").empty() ? "" : cluster_name();
         if (given.has("parsable"))
           cli::print(absl::StrCat(id, cluster.empty() ? "" : ";" + cluster, "\n"));
         else if (!given.has("quiet"))

@@ -47,7 +47,8 @@ absl::Status copy_file(const Given& given) {
   Broadcast copy;
   copy.job = ref.id;
   copy.source = given.words[0];
-  copy.destination = absolute(given.words[1], surroundings().dir);
+  ASSIGN_OR_RETURN(const Surroundings around, surroundings());
+  copy.destination = absolute(given.words[1], around.dir);
   copy.force = given.has("force");
   copy.preserve = given.has("preserve");
   if (struct stat info{}; given.has("verbose") && ::stat(copy.source.c_str(), &info) == 0)

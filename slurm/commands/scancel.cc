@@ -52,8 +52,7 @@ absl::StatusOr<Choice> choice_of(const Given& given) {
   Choice choice;
   choice.users = users_of(given);
   const std::string name = given.text(given.text("name").empty() ? "jobname" : "name");
-  choice.names = cli::split_commas(name);
-  if (name.find(',') != name.npos) choice.names.push_back(name);  // a name may contain commas
+  if (!name.empty()) choice.names = {name};  // unlike in squeue, it is not a list
   choice.accounts = cli::split_commas(given.text("account"));
   choice.queues = cli::split_commas(given.text("partition"));
   choice.qos = cli::split_commas(given.text("qos"));

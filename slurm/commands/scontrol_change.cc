@@ -48,7 +48,6 @@
 #include "slurm/submit/job_update.h"
 #include "slurm/submit/submitting.h"
 #include "slurm/submit/update_controls.h"
-#include "submission/native/submit_mistakes.h"
 #include "submission/slurm/when.h"
 #include "submission/slurm/words.h"
 
@@ -325,17 +324,14 @@ int control_jobs(const Words& words) {
 
 int update_jobs(const std::string& ids, const Settings& settings) {
   constexpr char kCall[] = "slurm_update_job";
-  auto update = JobUpdate::of(settings, surroundings());
+  Surroundings around;  // a change inherits nothing
+  around.now_ms = absl::ToUnixMillis(absl::Now());
+  auto update = JobUpdate::of(settings, around);
   if (absl::IsUnimplemented(update.status()))
     return unsupported(cli::read_setting(std::string(update.status().message())));
   if (!update.ok()) return complain(kCall, update.status());
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
     RETURN_IF_ERROR(resolve_names(session, &*update));
-    std::vector<std::string> doubts;
-    cli::warn_of_field_mistakes(*update->spec(), absl::ToUnixMillis(absl::Now()), &doubts,
-                                {"StdIn", "StdOut", "StdErr", "WorkDir", "StartTime"});
-    warn_on_terminal(doubts);
-    suggest_resources_on_terminal(session, *update->spec());
     JobList jobs;
     ASSIGN_OR_RETURN(int code, find_jobs(session, {ids}, &jobs));
     ASSIGN_OR_RETURN(const UpdatePlan plan, plan_update(session, *update, jobs));

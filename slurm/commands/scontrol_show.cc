@@ -26,6 +26,7 @@
 #include "model/types/array_spec.h"
 #include "model/types/grace.h"
 #include "model/types/host_names.h"
+#include "slurm/cluster_name.h"
 #include "slurm/commands/assoc_mgr.h"
 #include "slurm/display/array_ids.h"
 #include "slurm/display/host_rows.h"
@@ -293,7 +294,7 @@ std::vector<Queue> queues_in_use(const std::vector<Queue>& all) {
 
 // The Slurm settings that come closest to XCE's behavior. Those that XCE has per queue are the
 // common ones of `queues`.
-absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& facts,
+absl::StatusOr<ConfigLines> read_config(cli::Session& session,
                                         const Cluster& cluster, const std::vector<Queue>& queues) {
   ASSIGN_OR_RETURN(const auto conf,
                    session.read<ClusterConf>("cannot list controllers", client::cluster_conf));
@@ -310,7 +311,7 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
   line("AccountingStorageTRES", tracked_resources(cluster.hosts));
   line("AccountingStorageType", "accounting_storage/slurmdbd");
   line("AcctGatherProfileType", "acct_gather_profile/none");
-  line("ClusterName", facts.cluster);
+  line("ClusterName", cluster_name());
   if (const uint32_t mb = common_value(queues, &Queue::default_memory_per_cpu_mb); mb != 0)
     line("DefMemPerCPU", absl::StrCat(mb));
   line("EnforcePartLimits", "ANY");
@@ -362,7 +363,7 @@ int show_config(const Request& request) {
   const auto cluster = read_cluster(request.session);
   if (!cluster.ok()) return complain("slurm_load_ctl_conf", cluster.status());
   auto lines =
-      read_config(request.session, request.facts, *cluster, queues_in_use(cluster->queues));
+      read_config(request.session, *cluster, queues_in_use(cluster->queues));
   if (!lines.ok()) return complain("slurm_load_ctl_conf", lines.status());
   std::string out = absl::StrCat("Configuration data as of ",
                                  time_text(request.facts, request.facts.now_ms, ""), "\n");
@@ -388,7 +389,7 @@ std::string config_line(const std::string& record, std::initializer_list<absl::s
 // The settings, hosts and queues in the format of slurm.conf.
 absl::StatusOr<std::string> config_file(cli::Session& session, const Facts& facts) {
   ASSIGN_OR_RETURN(const Cluster cluster, read_cluster(session));
-  ASSIGN_OR_RETURN(const ConfigLines lines, read_config(session, facts, cluster, cluster.queues));
+  ASSIGN_OR_RETURN(const ConfigLines lines, read_config(session, cluster, cluster.queues));
   std::string text = "# A description of the cluster. XCE's daemons do not read this file.\n";
   const bool requeue = common_value(cluster.queues, &Queue::requeue);
   for (const auto& [name, value] : lines) {

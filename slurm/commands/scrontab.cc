@@ -22,12 +22,10 @@
 #include "libxce/client/access.h"
 #include "libxce/client/operations.h"
 #include "model/text/script.h"
-#include "model/types/job_queues.h"
 #include "slurm/commands.h"
 #include "slurm/commands/saved_crontab.h"
 #include "slurm/display/show.h"
 #include "slurm/submit/submitting.h"
-#include "submission/native/submit_mistakes.h"
 
 namespace xce::slurm {
 namespace {
@@ -86,7 +84,7 @@ void keep_copy(cli::Session& session, const std::string& table) {
   const absl::StatusOr<uint64_t> cluster = read_lasting_id(session);
   const absl::Status saved = cluster.ok() ? save_crontab(*cluster, table) : cluster.status();
   if (saved.ok()) return;
-  warn_on_terminal({absl::StrCat("cannot update your copy of the crontab: ", saved.message())});
+  cli::complain(absl::StrCat("Warning: cannot update your copy of the crontab: ", saved.message()));
 }
 
 // The caller's crontab after all its entries have been cancelled, or "".
@@ -118,7 +116,7 @@ absl::StatusOr<JobSpec> cron_job(cli::Session& session, const CronEntry& entry,
   for (const char* const option : {"array", "begin", "test-only", "wait", "wrap"})
     if (given.has(option))
       return absl::InvalidArgumentError(absl::StrCat("--", option, " cannot be used in a crontab"));
-  Surroundings around = surroundings();
+  ASSIGN_OR_RETURN(Surroundings around, surroundings());
   if (const auto user = unix_user_with_id(::getuid()).entry) around.dir = user->home;
   around.environment = around.login;
   around.environment.insert(around.environment.end(), entry.variables.begin(),
@@ -137,12 +135,8 @@ absl::StatusOr<JobSpec> cron_job(cli::Session& session, const CronEntry& entry,
   for (const std::string& warning : asked.warnings)
     cli::complain(absl::StrCat("warning: line ", entry.line, ": ", warning));
   JobSpec& job = asked.spec;
-  std::vector<std::string> doubts;
-  cli::warn_of_field_mistakes(job, /*now_ms=*/0, &doubts,
-                              {"--input", "--output", "--error", "--chdir", "--begin"});
-  warn_on_terminal(doubts);
-  suggest_resources_on_terminal(session, job);
-  set_queues(asked.queues, &job);
+  asked.awaited.clear();
+  RETURN_IF_ERROR(complete_submission(session, &asked));
   if (job.stdout_path.empty()) job.stdout_path = std::string("slurm-%j.out");
   for (Rare<std::string>* path : {&job.stdin_path, &job.stdout_path, &job.stderr_path})
     *path = script_pattern(*path);

@@ -86,7 +86,8 @@ Command sdiag() {
   return {"sdiag",
           {
               {"all", 'a', kNo, kHarmless, "", "all statistics are printed by default"},
-              {"cluster", 'M', Option::kNeeded, kHarmless, "", "XCE has only one cluster"},
+              {"cluster", 'M', Option::kNeeded, Effect::kHonoured, "",
+               "fail unless this is the cluster's name"},
               kJsonOption,
               {"reset", 'r', kNo, Effect::kRefused, "",
                "the counters are reset only when the scheduler restarts"},

@@ -350,7 +350,7 @@ Command squeue() {
           {"array", 'r', kNo, kHonoured, "ARRAY", "print one line per pending array task"},
           {"array-unique", 0, kNo, kHarmless, "ARRAY_UNIQUE",
            "pending array tasks are already combined on one line"},
-          {"clusters", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
+          {"clusters", 'M', kNeeded, Effect::kHonoured, "", "fail unless this is the cluster's name"},
           {"expand-patterns", 0, kNo, kHonoured, "", "replace %j and the like in file names"},
           {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
           {"format", 'o', kNeeded, kHonoured, "", "columns to print, as % codes, e.g. '%i %t'"},

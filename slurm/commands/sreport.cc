@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
+#include "slurm/cluster_name.h"
 #include "slurm/stored_names.h"
 #include "frontend/text/user_name.h"
 #include "submission/slurm/when.h"
@@ -55,7 +56,7 @@ struct UseRow : UsageLine {
 #define TEXT(...) []([[maybe_unused]] const UseRow& row) -> std::string { return __VA_ARGS__; }
 constexpr auto kNone = TEXT(row.text(0));
 constexpr Field<UseRow> kFields[] = {
-    {"Cluster", 0, "Cluster", 9, TEXT(kClusterName)},
+    {"Cluster", 0, "Cluster", 9, TEXT(cluster_name())},
     {"Login", 0, "Login", 9, TEXT(row.user)},
     {"Proper", 0, "Proper Name", 15, TEXT(UserName::stored(row.user).full_name())},
     {"Accounts", 0, "Account", 15, TEXT(row.account)},
@@ -287,7 +288,7 @@ Command sreport() {
       "sreport",
       {
           {"all_clusters", 'a', kNo, kHarmless, "", "XCE has only one cluster"},
-          {"cluster", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
+          {"cluster", 'M', kNeeded, Effect::kHonoured, "", "fail unless this is the cluster's name"},
           {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
           {"immediate", 'i', kNo, kHarmless, "", "sreport never asks for confirmation"},
           {"local", 0, kNo, kHarmless, "LOCAL", "XCE has only one cluster"},

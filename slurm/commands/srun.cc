@@ -136,8 +136,9 @@ int run_in(cli::Session& session, const Job& job, std::vector<SrunPart> parts) {
   return code.ok() ? *code : refuse(code.status());
 }
 
-absl::Status add_cluster_to_parts(std::vector<SrunPart>* parts) {
-  for (SrunPart& part : *parts) RETURN_IF_ERROR(add_cluster(part.given, &part.around));
+absl::Status add_cluster_to_parts(cli::Session& session, std::vector<SrunPart>* parts) {
+  for (SrunPart& part : *parts)
+    if (needs_cluster(part.given)) RETURN_IF_ERROR(add_cluster(session, &part.around));
   return absl::OkStatus();
 }
 
@@ -166,7 +167,7 @@ int run_inside(std::vector<SrunPart> parts) {
     id = found->id;
   }
   const auto found = read_job_or_whole(**session, id, &parts);
-  const absl::Status status = found.ok() ? add_cluster_to_parts(&parts) : found.status();
+  const absl::Status status = found.ok() ? add_cluster_to_parts(**session, &parts) : found.status();
   if (!status.ok())
     return complain(absl::StrCat("Unable to confirm allocation for job ", id, ": ",
                                  std::string(status.message())));
@@ -211,8 +212,9 @@ int read_srun_part(const Given& typed, SrunPart* part) {
       !given->has("container-image") && !given->has("container-name"))
     if (const std::string path = find_command(given->words[0]); !path.empty())
       given->words[0] = path;
-  Surroundings around = surroundings();
-  auto tasks = tasks_of(*given, around);
+  absl::StatusOr<Surroundings> around = surroundings();
+  if (!around.ok()) return complain(std::string(around.status().message()));
+  auto tasks = tasks_of(*given, *around);
   if (!tasks.ok()) return complain(std::string(tasks.status().message())), kUsage;
   if (given->has("multi-prog")) {
     const auto file = read_file(given->words[0]);
@@ -223,14 +225,16 @@ int read_srun_part(const Given& typed, SrunPart* part) {
     body.args = *std::move(command);
     tasks->step.body = std::make_shared<const JobBody>(std::move(body));
   }
-  *part = {part->group, *std::move(given), std::move(around), *std::move(tasks)};
+  *part = {part->group, *std::move(given), *std::move(around), *std::move(tasks)};
   return 0;
 }
 
 // The same for a part that has only its typed options. It gets the variables of its own group. No
 // other thread runs yet, so the environment can be exchanged.
 int read_srun_part_in_group(SrunPart* part) {
-  std::vector<std::string> inherited = surroundings().environment;
+  absl::StatusOr<Surroundings> around = surroundings();
+  if (!around.ok()) return complain(std::string(around.status().message()));
+  std::vector<std::string> inherited = std::move(around->environment);
   std::vector<std::string> env = hetjob::environment_of_part(inherited, part->group);
   std::vector<char*> entries = argv_of(&env);
   char** const original = std::exchange(::environ, entries.data());
@@ -322,7 +326,7 @@ int run(const Given& options) {
                        ASSIGN_OR_RETURN(const auto allocation,
                                         allocate(session, std::move(job), given));
                        for (SrunPart& part : parts) part.tasks.allocation = allocation.get();
-                       RETURN_IF_ERROR(add_cluster_to_parts(&parts));
+                       RETURN_IF_ERROR(add_cluster_to_parts(session, &parts));
                        const int code = run_in(session, allocation->job(), parts);
                        allocation->end(code);
                        return code;

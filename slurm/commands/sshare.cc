@@ -14,6 +14,7 @@
 #include "frontend/session/terminal.h"
 #include "common/base/status_macros.h"
 #include "libxce/client/access.h"
+#include "slurm/cluster_name.h"
 #include "slurm/commands.h"
 #include "slurm/display/budgets.h"
 #include "slurm/display/print_json.h"
@@ -57,7 +58,7 @@ std::string share_text(const ShareRow& row) {
 
 constexpr Field<ShareRow> kFields[] = {
     {"Account", 0, "Account", -20, TEXT(std::string(row.depth, ' ') + row.account)},
-    {"Cluster", 0, "Cluster", 10, TEXT(kClusterName)},
+    {"Cluster", 0, "Cluster", 10, TEXT(cluster_name())},
     {"EffectvUsage", 0, "EffectvUsage", 13, TEXT(row.fraction(row.number("used")))},
     {"FairShare", 0, "FairShare", 10, fair_text},
     {"GrpTRESMins", 0, "GrpTRESMins", 30, TEXT(budgets_text(row.of.budgets))},
@@ -130,13 +131,13 @@ int run(const Given& given) {
 
 Command sshare() {
   constexpr Option::Value kNo = Option::kNo, kNeeded = Option::kNeeded;
-  constexpr Effect kHonoured = Effect::kHonoured, kHarmless = Effect::kHarmless;
+  constexpr Effect kHonoured = Effect::kHonoured;
   return {
       "sshare",
       {
           {"accounts", 'A', kNeeded, kHonoured, "", "only these accounts"},
           {"all", 'a', kNo, kHonoured, "", "show all users"},
-          {"clusters", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
+          {"clusters", 'M', kNeeded, Effect::kHonoured, "", "fail unless this is the cluster's name"},
           {"format", 'o', kNeeded, kHonoured, "", "columns to print, e.g. account,rawusage%12"},
           {"helpformat", 'e', kNo, kHonoured, "", "list the column names that --format accepts"},
           kJsonOption,

@@ -13,6 +13,7 @@
 #include "model/types/gpu_series.h"
 #include "model/types/host_names.h"
 #include "model/types/pauses.h"
+#include "slurm/cluster_name.h"
 #include "slurm/display/array_ids.h"
 #include "submission/slurm/words.h"
 
@@ -129,7 +130,7 @@ std::string efficiency_report(const Job& job, const std::vector<Job>& records, c
   std::string out = absl::StrCat("Job ID: ", shown_id({job, "", &facts}), "\n");
   if (job.array_id != 0)
     absl::StrAppend(&out, "Array Job ID: ", job.array_id, "_", job.array_index, "\n");
-  absl::StrAppend(&out, "Cluster: ", facts.cluster, "\nUser/Group: ", job.spec.user, "/",
+  absl::StrAppend(&out, "Cluster: ", cluster_name(), "\nUser/Group: ", job.spec.user, "/",
                   group_text(job), "\nState: ", state_word(job));
   if (is_ended(job.state))
     absl::StrAppend(&out, " (exit code ", job.exit_signal != 0 ? 0 : job.exit_code, ")");

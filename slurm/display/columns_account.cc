@@ -14,6 +14,7 @@
 #include "model/types/gpu_series.h"
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"
+#include "slurm/cluster_name.h"
 #include "slurm/display/array_ids.h"
 #include "submission/slurm/words.h"
 #include "model/text/parse.h"
@@ -180,7 +181,7 @@ constexpr Field<JobRow> kFields[] = {
     field("AveRSS", 10, TEXT(memory_text(row, task_usage_of(row).mean_memory_kb))),
     field("AveVMSize", 10, kNothing),
     field("BlockID", 16, kNothing),
-    field("Cluster", 10, TEXT(facts.cluster)),
+    field("Cluster", 10, TEXT(cluster_name())),
     field("Comment", 14, JOB_TEXT(job.spec.comment.get())),
     field("Constraints", 19, JOB_TEXT(job.spec.options->features)),
     field("ConsumedEnergy", 14, kNothing),

@@ -7,6 +7,7 @@
 #include "model/accounting/budget.h"
 #include "model/accounting/inheritance.h"
 #include "model/text/parse.h"
+#include "slurm/cluster_name.h"
 #include "slurm/display/share_tree.h"
 #include "slurm/json/keys.h"
 
@@ -69,7 +70,7 @@ const Table<AccountRow>& association_name_table() {
       new Table<AccountRow>("association_name", {{"account", AS_TEXT(row.of.account)},
                                                  {"user", AS_TEXT(row.of.user)},
                                                  {"partition", AS_TEXT(row.queue)},
-                                                 {"cluster", AS_TEXT(kClusterName)},
+                                                 {"cluster", AS_TEXT(cluster_name())},
                                                  {"id", kZero}});
   return *kTable;
 }
@@ -114,7 +115,7 @@ const Table<AccountRow>& association_table() {
           {"account", AS_TEXT(row.of.account)},
           {"user", AS_TEXT(row.of.user)},
           {"partition", AS_TEXT(row.queue)},
-          {"cluster", AS_TEXT(kClusterName)},
+          {"cluster", AS_TEXT(cluster_name())},
           {"parent_account", AS_TEXT(parent_text(row))},
           {"lineage", AS_TEXT(row.lineage)},
           {"is_default", AS_BOOLEAN(is_default_association(row))},
@@ -258,7 +259,7 @@ const Table<AssociationOwner>& user_table() {
 const Table<AccountRow>& cluster_table() {
   static const auto* const kTable = new Table<AccountRow>(
       "cluster",
-      {{"name associations/root/cluster", AS_TEXT(kClusterName)},
+      {{"name associations/root/cluster", AS_TEXT(cluster_name())},
        {"associations/root/account", AS_TEXT("root")},
        {"associations/root/partition associations/root/user controller/host nodes", kNoText},
        {"select_plugin", kNoText, until(44)},
@@ -317,7 +318,7 @@ const Table<Share>& share_table() {
           {"name", AS_TEXT(row.user.empty() ? row.account : row.user)},
           {"type", AS_FLAG(row.user.empty() ? "ASSOCIATION" : "USER")},
           {"parent", AS_TEXT(share_tree_parent(row.share))},
-          {"cluster", AS_TEXT(kClusterName)},
+          {"cluster", AS_TEXT(cluster_name())},
           {"shares",
            AS_OPTIONAL(only_if(!share_tree_parent(row.share).empty(), raw_shares(row.of))),
            until(45)},

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "slurm/cluster_name.h"
 #include "slurm/json/keys.h"
 
 namespace xce::slurm::json {
@@ -51,7 +52,7 @@ const Table<Document>& meta_table() {
           {"slurm/version/minor", AS_TEXT(absl::StrFormat("%02d", row.release.month))},
           {"slurm/version/micro", AS_TEXT(absl::StrCat(micro_version(row.release)))},
           {"slurm/release", AS_TEXT(slurm::version_text(row.release))},
-          {"slurm/cluster", AS_TEXT(kClusterName)},
+          {"slurm/cluster", AS_TEXT(cluster_name())},
       });
   return *kTable;
 }

@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "slurm/cluster_name.h"
 #include "submission/slurm/when.h"
 
 namespace xce::slurm::rest {
@@ -26,6 +27,7 @@ std::string Cursor::text() const {
 
 Call::Call(xcecli_ctx_t ctx, const Request& its_request, int version)
     : request(its_request), cursor(Cursor::of(its_request)), ctx_(ctx) {
+  set_cluster_name(client::cluster_name(ctx_));
   document.version = version;
   document.release = json::release_for(version, release_of_setting(client::slurm_release(ctx_)));
   document.client = request.client;

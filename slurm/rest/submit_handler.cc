@@ -4,13 +4,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "frontend/session/unstarted_hosts.h"
-#include "libxce/client/change_checks.h"
-#include "model/types/job_queues.h"
+#include "slurm/cluster_name.h"
 #include "slurm/rest/handlers.h"
 #include "slurm/rest/job_request.h"
 #include "slurm/rest/writes.h"
-#include "slurm/stored_names.h"
 #include "slurm/submit/submitting.h"
 #include "submission/slurm/limit_words.h"
 #include "submission/slurm/sizes.h"
@@ -48,25 +45,20 @@ absl::StatusOr<JobRequest> checked_request(Call& call, const JsonRequest& body) 
 }
 
 absl::StatusOr<JobSpec> spec_of_request(Call& call, JobRequest job) {
-  if (needs_hosts(job.given) || job.parts > 1) {
-    ASSIGN_OR_RETURN(job.around.hosts, cli::read_possible_hosts(call.session()));
-    ASSIGN_OR_RETURN(job.around.queues,
-                     call.session().read<std::vector<Queue>>("cannot list queues", client::queues));
-  }
+  if (const absl::Status ours = check_clusters(job.given.text("clusters")); !ours.ok())
+    return call.reject(std::string(ours.message()));
+  if (needs_hosts(job.given) || job.parts > 1)
+    RETURN_IF_ERROR(add_cluster(call.session(), &job.around));
   Why why = Why::kNone;
   auto asked = submission_of(job.given, job.around, std::move(job.program), &why);
   if (!asked.ok() && why == Why::kNone) return call.reject(std::string(asked.status().message()));
   if (!asked.ok()) return refuse_job(call, asked.status(), why);
-  JobSpec spec = std::move(asked->spec);
-  warn_of_job_fields(call, spec);
-  set_queues(asked->queues, &spec);
-  settle_script_files(&spec);
-  const absl::Status found = find_awaited(call.session(), asked->awaited, &spec);
+  settle_script_files(&asked->spec);
+  const absl::Status found = complete_submission(call.session(), &*asked);
   for (const std::string& warning : asked->warnings) call.warn(warning);
   if (absl::IsInvalidArgument(found)) return refuse_job(call, found, Why::kBadDependency);
   RETURN_IF_ERROR(found);
-  RETURN_IF_ERROR(use_stored_names(call.session(), &spec));
-  return spec;
+  return std::move(asked->spec);
 }
 
 // The job itself may differ between repetitions, for example with a begin_time of "now+60".
@@ -87,7 +79,6 @@ absl::Status send_job(Call& call, JobSpec spec, const JsonRequest& body) {
   absl::Status status = call.session().call("", write).status();
   call.document.submitted = result.job;
   call.document.message = result.message.text();
-  if (status.ok() && client::may_lack_resources(result.message)) warn_of_job_resources(call, spec);
   if (status.ok() || absl::IsUnavailable(status) || absl::IsUnknown(status)) return status;
   xce_error_t last{};
   xcecli_last_error(&last);
@@ -104,7 +95,6 @@ absl::Status send_job(Call& call, JobSpec spec, const JsonRequest& body) {
   const bool is_over_limit = absl::IsResourceExhausted(status) && is_final_refusal(status);
   const bool is_about_job = why != Why::kNone || is_over_limit || absl::IsNotFound(status) ||
                             absl::IsFailedPrecondition(status) || absl::IsInvalidArgument(status);
-  if (why == Why::kNoHost || why == Why::kBadResources) warn_of_job_resources(call, spec);
   return is_about_job ? refuse_job(call, status, why) : status;
 }
 

@@ -51,8 +51,6 @@ absl::Status send_job_update(Call& call, JobUpdateRequest asked, const cli::Reso
     call.why = Why::kBadDependency;
     return found;
   }
-  warn_of_job_fields(call, *asked.update.spec());
-  warn_of_job_resources(call, *asked.update.spec());
   ASSIGN_OR_RETURN(std::vector<JobControl> controls,
                    controls_for_update(call.session(), asked.update, job));
   if (asked.holds || asked.releases) {

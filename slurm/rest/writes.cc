@@ -10,7 +10,6 @@
 #include "libxce/client/change_checks.h"
 #include "slurm/display/pending_tasks.h"
 #include "slurm/submit/submitting.h"
-#include "submission/native/submit_mistakes.h"
 #include "submission/slurm/words.h"
 
 namespace xce::slurm::rest {
@@ -120,19 +119,6 @@ absl::Status send_write(Call& call, const std::string& what, const Op& op) {
   call.has_written = true;
   if (!result.message.empty()) call.warn(result.message.text());
   return absl::OkStatus();
-}
-
-void warn_of_job_fields(Call& call, const JobSpec& spec) {
-  std::vector<std::string> mistakes;
-  cli::warn_of_field_mistakes(spec, call.request.now_ms, &mistakes,
-                              {"standard_input", "standard_output", "standard_error",
-                               "current_working_directory", "begin_time"});
-  for (const std::string& mistake : mistakes) call.warn(mistake);
-}
-
-void warn_of_job_resources(Call& call, const JobSpec& spec) {
-  for (const std::string& hint : client::resource_hints(call.session().ctx(), spec))
-    call.warn(hint);
 }
 
 }  // namespace xce::slurm::rest

@@ -40,11 +40,6 @@ absl::StatusOr<int> send_control(Call& call, const JobControl& control, const ch
 // The same for the first write of a request, if it is about something else than jobs.
 absl::Status send_write(Call& call, const std::string& what, const Op& op);
 
-// Warns of the likely mistakes in the fields of a job, or of a change of one. It reads nothing.
-void warn_of_job_fields(Call& call, const JobSpec& spec);
-// Warns of its misspelled generic resources. It reads all hosts if there are such resources.
-void warn_of_job_resources(Call& call, const JobSpec& spec);
-
 // Whether the server repeats a request after this failure.
 inline bool is_outage(const absl::Status& failure) {
   return absl::IsUnavailable(failure) || absl::IsUnknown(failure);

@@ -13,6 +13,7 @@
 #include "absl/strings/strip.h"
 #include "common/base/status_macros.h"
 #include "model/fit/parts.h"
+#include "slurm/cluster_name.h"
 #include "submission/layout/job_variables.h"
 #include "submission/layout/step_layout.h"
 #include "model/types/host_names.h"
@@ -91,7 +92,7 @@ void add_job_variables(const Job& job, const Surroundings& around, bool own_job,
   put_variable("SLURM_JOB_CPUS_PER_NODE=" + fold(cpus), env);
   for (const std::string& entry :
        {"SLURM_JOB_NAME=" + job.spec.name, "SLURM_SUBMIT_DIR=" + around.dir,
-        "SLURM_SUBMIT_HOST=" + around.host, absl::StrCat("SLURM_CLUSTER_NAME=", kClusterName)})
+        "SLURM_SUBMIT_HOST=" + around.host, absl::StrCat("SLURM_CLUSTER_NAME=", cluster_name())})
     put_variable(entry, env, own_job);
   if (!job.spec.options->reservation.empty())
     put_variable("SLURM_JOB_RESERVATION=" + job.spec.options->reservation, env);

@@ -10,7 +10,6 @@
 #include <cstdlib>
 #include <map>
 #include <random>
-#include <set>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -24,134 +23,35 @@
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "common/base/files.h"
-#include "common/base/resource_limits.h"
 #include "common/base/status_macros.h"
 #include "common/base/user_database.h"
 #include "libxce/client/access.h"
-#include "libxce/client/change_checks.h"
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
+#include "model/codes/jobs.h"
 #include "model/codes/racks.h"
 #include "model/codes/scheduler.h"
 #include "libxce/client/why_json.h"
 #include "model/fit/parts.h"
 #include "model/json/json.h"
+#include "model/types/cluster_name.h"
 #include "model/types/host_names.h"
 #include "model/types/job_queues.h"
+#include "slurm/cluster_name.h"
 #include "slurm/stored_names.h"
-#include "submission/native/submit_mistakes.h"
+#include "submission/inheritance/inheritance.h"
+#include "submission/slurm/environment.h"
 #include "submission/slurm/limit_words.h"
 #include "submission/slurm/sizes.h"
 #include "submission/slurm/words.h"
 #include "slurm/command.h"
-#include "slurm/display/host_rows.h"
 #include "slurm/display/show.h"
-
-extern char** environ;  // POSIX
 
 namespace xce::slurm {
 namespace {
 
 constexpr int kBusyMs = 60000;  // so long a busy cluster is asked again
 constexpr int kPauseMs = 200;
-
-// Slurm pairs the tasks of two arrays by index, and the scheduler pairs them by position.
-absl::Status check_same_indices(cli::Session& session, JobId array,
-                                const std::vector<uint32_t>& indices) {
-  if (indices.empty()) return absl::OkStatus();
-  std::vector<std::string> missing;
-  ASSIGN_OR_RETURN(const auto tasks, cli::resolve(session, {{array, indices}}, &missing));
-  for (size_t i = 0; i < tasks.size(); ++i)
-    if (tasks[i].id != tasks[0].id + i || tasks[0].id > array + 1 ||
-        tasks[i].text != cli::format_job_id(tasks[i].id, array, indices[i]))
-      return absl::InvalidArgumentError(absl::StrCat(
-          "aftercorr:", array,
-          " cannot be used: this job's array indices must match the first indices of array ",
-          array));
-  return absl::OkStatus();
-}
-
-// The jobs and tasks that exist, with one request for each page instead of each job.
-struct KnownJobs {
-  std::set<JobId> ids;
-  std::map<std::string, JobId> by_text;  // "17[3]"
-};
-absl::StatusOr<KnownJobs> known_jobs(cli::Session& session, const std::vector<Awaited>& awaited) {
-  std::vector<cli::JobRef> refs;
-  for (const Awaited& one : awaited)
-    if (one.kind != DependencyKind::kSingleton) refs.push_back(one.job);
-  std::vector<std::string> missing;
-  ASSIGN_OR_RETURN(const auto jobs, cli::resolve(session, refs, &missing));
-  KnownJobs known;
-  for (const cli::Resolved& job : jobs) {
-    known.ids.insert(job.id);
-    known.by_text[job.text] = job.id;
-  }
-  return known;
-}
-
-std::vector<std::string> doubts_about(const Given& given, const JobSpec& job) {
-  std::vector<std::string> doubts;
-  for (const char* const option : {"input", "output", "error", "chdir"})
-    cli::warn_of_unexpanded_path(absl::StrCat("--", option), given.text(option), &doubts);
-  cli::warn_of_past_begin(job.options->begin_ms, absl::ToUnixMillis(absl::Now()), &doubts);
-  return doubts;
-}
-
-}  // namespace
-
-void warn_on_terminal(const std::vector<std::string>& doubts) {
-  if (::isatty(STDERR_FILENO) != 1) return;
-  for (const std::string& doubt : doubts) cli::complain("Warning: " + doubt);
-}
-
-void suggest_resources_on_terminal(cli::Session& session, const JobSpec& spec) {
-  if (::isatty(STDERR_FILENO) == 1) warn_on_terminal(client::resource_hints(session.ctx(), spec));
-}
-
-absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awaited,
-                          JobSpec* job) {
-  std::vector<Dependency> found;
-  bool all = true;
-  ASSIGN_OR_RETURN(const KnownJobs known, known_jobs(session, awaited));
-  for (const Awaited& one : awaited) {
-    std::vector<JobId> ids;
-    if (one.kind == DependencyKind::kSingleton) {
-      ids = {0};
-    } else if (one.job.indices) {
-      for (const uint32_t index : *one.job.indices) {
-        const auto task = known.by_text.find(cli::format_job_id(one.job.id, one.job.id, index));
-        if (task != known.by_text.end()) ids.push_back(task->second);
-      }
-    } else if (known.ids.count(one.job.id) != 0) {
-      ids = {one.job.id};
-    } else {
-      ASSIGN_OR_RETURN(const auto part, find_part(session, {one.job}));
-      if (part) {
-        ids = {part->job.id};
-      } else {  // only the controllers know whether a hidden job exists
-        ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(session));
-        if (access.viewer.hides_jobs) ids = {one.job.id};
-      }
-    }
-    const bool needs_outcome =
-        one.kind == DependencyKind::kAfterOk || one.kind == DependencyKind::kAfterNotOk;
-    if (needs_outcome && ids.size() < (one.job.indices ? one.job.indices->size() : 1)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("Job dependency problem: there is no ",
-                       one.job.indices ? "such task in array " : "job ", one.job.id));
-    }
-    all = all && !ids.empty();
-    if (one.kind == DependencyKind::kAfterCorr && !one.job.indices && !ids.empty())
-      RETURN_IF_ERROR(check_same_indices(session, one.job.id, job->array));
-    for (const JobId id : ids)
-      found.push_back({one.kind, id, one.delay_s, one.job.indices && id == one.job.id});
-  }
-  if (all || !job->options->any_dependency) job->dependencies = std::move(found);
-  return absl::OkStatus();
-}
-
-namespace {
 
 // The names in a host file, separated by commas. "n1*3" repeats a name, and # begins a comment.
 std::string host_list(const std::string& file) {
@@ -169,43 +69,6 @@ std::string host_list(const std::string& file) {
   return list;
 }
 
-// The first of several queues that does not exist, or "".
-absl::StatusOr<std::string> unknown_queue(cli::Session& session,
-                                          const std::vector<std::string>& names) {
-  if (names.size() < 2) return "";
-  ASSIGN_OR_RETURN(const auto queues,
-                   session.read<std::vector<Queue>>("cannot list queues", client::queues));
-  for (const std::string& name : names)
-    if (std::none_of(queues.begin(), queues.end(), [&](const Queue& q) { return q.name == name; }))
-      return name;
-  return "";
-}
-
-// Slurm's message for a job that its queue can never run, which names what the queue lacks.
-std::string shortage_words(cli::Session& session, const JobSpec& job, const std::string& usual) {
-  if (fit::has_parts(job)) return usual;
-  const auto queues = session.read<std::vector<Queue>>("cannot list queues", client::queues);
-  const auto hosts = cli::read_possible_hosts(session);
-  if (!queues.ok() || !hosts.ok()) return usual;
-  const std::set<std::string> kinds = kinds_of_gres(*hosts);
-  for (const std::vector<Gres>& list :
-       {job.gres.get(), job.options->task_gres, job.options->total_gpus})
-    for (const Gres& gres : list)
-      if (kinds.count(gres.name.substr(0, gres.name.find(':'))) == 0 ||
-          std::count(gres.name.begin(), gres.name.end(), ':') > 1)  // its count is not a number
-        return "Invalid generic resource (gres) specification";
-  const Facts facts;
-  uint64_t count = 0, cpus = 0;
-  for (const HostRow& row : rows_of(*queues, *hosts, facts)) {
-    if (job.queue.empty() ? !row.queue->is_default : row.queue->name != job.queue) continue;
-    count += row.hosts.size();
-    for (const Host* host : row.hosts) cpus += host->attrs.cpus;
-  }
-  if (uint64_t{std::max(job.options->tasks, job.nodes)} * job.cpus > cpus)
-    return "More processors requested than permitted";
-  return job.nodes > count ? "Node count specification invalid" : usual;
-}
-
 // Slurm has one message for all of these, which does not name the cause.
 bool is_about_racks(const absl::Status& status) {
   return coded_text_of(status).is(code::kHostsNotMultipleOfSegment, code::kSegmentsExceedRackLimit,
@@ -213,14 +76,9 @@ bool is_about_racks(const absl::Status& status) {
                                   code::kRacksTooSmall);
 }
 
-// Slurm's words for a refusal. `session` is null unless the cluster has refused the job.
-std::string words_for_refused(const JobSpec& job, const absl::Status& status, Why why,
-                              cli::Session* session) {
-  if (std::string words = specific_refusal_words(status); !words.empty()) return words;
-  const bool is_shortage =
-      why == Why::kBadResources || why == Why::kBadNodes || why == Why::kNoHost;
-  const std::string usual = refusal_words(status, why);
-  return session != nullptr && is_shortage ? shortage_words(*session, job, usual) : usual;
+std::string words_for_refused(const absl::Status& status, Why why) {
+  const std::string words = specific_refusal_words(status);
+  return words.empty() ? refusal_words(status, why) : words;
 }
 
 // The reason with which a submission would fail, from the refusal of its dry run.
@@ -233,30 +91,13 @@ Why why_of_dry_run(const absl::Status& status) {
 
 // "sbatch: error: Batch job submission failed: Invalid partition name specified", after a line that
 // says more.
-int say_refused(const std::string& call, const JobSpec& job, const absl::Status& status, Why why,
-                cli::Session* session = nullptr) {
-  if (why == Why::kBadQueue && !absl::IsPermissionDenied(status) &&
-      fit::queues_of_parts(job).empty())
-    complain("invalid partition specified: " + job.queue);
+int say_refused(const std::string& call, const absl::Status& status, Why why) {
+  if (const CodedText refusal = coded_text_of(status); refusal.is(code::kNoSuchQueue))
+    complain("invalid partition specified: " + std::string(argument_of(refusal, "queue")));
   else if (why != Why::kNone || absl::IsPermissionDenied(status) || is_about_racks(status))
     complain(std::string(status.message()));
   if (const std::string limit = refusing_limit_word(status); !limit.empty()) complain(limit);
-  return complain(absl::StrCat(call, ": ", words_for_refused(job, status, why, session)));
-}
-
-// A name in lower case is looked up only now, because few clusters store it with capitals. Returns
-// whether the job has changed.
-bool respell_refused_names(cli::Session& session, Why why, JobSpec* job) {
-  if (why != Why::kBadAccount && why != Why::kBadQos) return false;
-  const absl::StatusOr<StoredNames> names = StoredNames::read(session);
-  if (!names.ok()) return false;
-  const std::string account = names->account(job->account);
-  JobOptions options = job->options;
-  options.qos = names->qos(options.qos);
-  if (account == job->account.get() && options.qos == job->options->qos) return false;
-  job->account = account;
-  job->options = std::move(options);
-  return true;
+  return complain(absl::StrCat(call, ": ", words_for_refused(status, why)));
 }
 
 // With -vv, prints the request that the options have become, without the script and variables.
@@ -298,14 +139,15 @@ absl::StatusOr<Given> with_files(const Given& given) {
   return out;
 }
 
-Surroundings surroundings() {
+absl::StatusOr<Surroundings> surroundings() {
+  ASSIGN_OR_RETURN(Inheritance own, own_inheritance());
   Surroundings around;
+  around.dir = std::move(own.directory);
+  around.environment = std::move(own.environment);
+  around.umask = own.umask;
+  around.limits = std::move(own.limits);
   char text[PATH_MAX] = "";
-  around.dir = ::getcwd(text, sizeof text) == nullptr ? "/" : text;
   if (::gethostname(text, sizeof text - 1) == 0) around.host = text;
-  for (char** entry = environ; *entry != nullptr; ++entry)
-    if (std::string_view(*entry).find('=') != std::string_view::npos)
-      around.environment.emplace_back(*entry);
   if (const auto me = unix_user_with_id(::getuid()).entry) {
     around.user = me->name;
     around.login = {"HOME=" + me->home, "USER=" + me->name, "LOGNAME=" + me->name,
@@ -316,20 +158,57 @@ Surroundings surroundings() {
   const std::string program(text, size < 0 ? 0 : static_cast<size_t>(size));
   around.login.push_back(absl::StrCat("PATH=", program.substr(0, program.rfind('/')),
                                       ":/usr/local/bin:/usr/bin:/bin"));
-  around.umask = static_cast<uint16_t>(::umask(022));  // there is no other way to ask
-  ::umask(around.umask);
   around.now_ms = absl::ToUnixMillis(absl::Now());
-  around.limits = own_resource_limits();
   return around;
 }
 
-absl::Status add_cluster(const Given& given, Surroundings* around) {
-  if (!needs_hosts(given) && !given.has(kNextPart)) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const auto session, connect(kPatientMs));
-  ASSIGN_OR_RETURN(around->hosts, cli::read_possible_hosts(*session));
+bool needs_cluster(const Given& given) { return needs_hosts(given) || given.has(kNextPart); }
+
+absl::Status add_cluster(cli::Session& session, Surroundings* around) {
+  ASSIGN_OR_RETURN(around->hosts, cli::read_possible_hosts(session));
   ASSIGN_OR_RETURN(around->queues,
-                   session->read<std::vector<Queue>>("cannot list queues", client::queues));
+                   session.read<std::vector<Queue>>("cannot list queues", client::queues));
   return absl::OkStatus();
+}
+
+absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awaited,
+                          JobSpec* job) {
+  std::vector<cli::JobRef> refs;
+  for (const Awaited& one : awaited)
+    if (one.job.indices) refs.push_back(one.job);
+  std::map<std::string, JobId> tasks;  // by "17[3]"
+  if (!refs.empty()) {
+    std::vector<std::string> missing;
+    ASSIGN_OR_RETURN(const auto resolved, cli::resolve(session, refs, &missing));
+    for (const cli::Resolved& task : resolved) tasks[task.text] = task.id;
+  }
+  std::vector<Dependency> found;
+  for (const Awaited& one : awaited) {
+    if (!one.job.indices) found.push_back({one.kind, one.job.id, one.delay_s});
+    for (const uint32_t index : one.job.indices.value_or(std::vector<uint32_t>())) {
+      const auto task = tasks.find(cli::format_job_id(one.job.id, one.job.id, index));
+      if (task == tasks.end()) {
+        return absl::InvalidArgumentError(
+            absl::StrCat("Job dependency problem: there is no such task in array ", one.job.id));
+      }
+      found.push_back({one.kind, task->second, one.delay_s, task->second == one.job.id});
+    }
+  }
+  job->dependencies = std::move(found);
+  return absl::OkStatus();
+}
+
+absl::Status complete_submission(cli::Session& session, Submission* asked) {
+  JobSpec& job = asked->spec;
+  set_queues(asked->queues, &job);
+  if (const std::string name = cluster_name(); name != kDefaultClusterName) {
+    std::vector<std::string> env = job.body->env.list();
+    put_variable("SLURM_CLUSTER_NAME=" + name, &env);
+    job.body =
+        std::make_shared<const JobBody>(JobBody{job.body->script, job.body->args, std::move(env)});
+  }
+  RETURN_IF_ERROR(find_awaited(session, asked->awaited, &job));
+  return use_stored_names(session, &job);
 }
 
 void print_options(const Given& given) {
@@ -375,40 +254,32 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
   Why why = Why::kNone;
   if (given->has("immediate") && given->text("immediate").empty() && given->has("hold"))
     return complain(call + ": Job is in held state, pending scheduler release");
-  Surroundings around = surroundings();
-  if (const absl::Status read = add_cluster(*given, &around); !read.ok())
-    return say_refused(call, {}, read, why);
-  auto asked = submission_of(*given, around, std::move(program), &why);
+  absl::StatusOr<Surroundings> around = surroundings();
+  if (!around.ok()) return complain(std::string(around.status().message()));
+  expect_clusters(given->text("clusters"));  // it may come from the script
+  // Wrong options need no cluster, so the connection is made as late as possible.
+  absl::StatusOr<std::unique_ptr<cli::Session>> session = absl::UnavailableError("");
+  if (needs_cluster(*given)) {
+    session = connect(kPatientMs);
+    const absl::Status read = session.ok() ? add_cluster(**session, &*around) : session.status();
+    if (!read.ok()) return say_refused(call, read, why);
+  }
+  auto asked = submission_of(*given, *around, std::move(program), &why);
   if (!asked.ok() && why == Why::kNone)
     return complain(std::string(asked.status().message())), kUsage;
-  if (!asked.ok()) return say_refused(call, {}, asked.status(), why);
-  const auto session = connect(kPatientMs);
+  if (!asked.ok()) return say_refused(call, asked.status(), why);
+  if (!session.ok()) session = connect(kPatientMs);
   for (const std::string& warning : asked->warnings) cli::complain("Warning: " + warning);
-  JobSpec& job = asked->spec;
-  const std::vector<std::string> doubts = doubts_about(*given, job);
-  absl::Status status = session.status();
-  if (status.ok()) {
-    status = find_awaited(**session, asked->awaited, &job);
-    if (absl::IsInvalidArgument(status)) why = Why::kBadDependency;
-  }
-  if (!given->has("quiet")) warn_on_terminal(doubts);
-  if (status.ok()) status = use_stored_names(**session, &job);
-  if (!status.ok()) return say_refused(call, job, status, why);
-  const auto unknown = unknown_queue(**session, asked->queues);
-  if (!unknown.ok()) return say_refused(call, job, unknown.status(), why);
-  if (!unknown->empty()) asked->queues = {*unknown};
-  set_queues(asked->queues, &job);
-  do {
-    print_request(*given, job);
-    const absl::StatusOr<int> code = go(**session, job);
-    if (code.ok()) return *code;
-    status = code.status();
-    const bool refused =
-        !absl::IsCancelled(status) && !absl::IsAborted(status) && !absl::IsUnknown(status);
-    why = refused ? last_refusal() : Why::kNone;
-  } while (why != Why::kNone && respell_refused_names(**session, why, &job));
-  if (why != Why::kNone) suggest_resources_on_terminal(**session, job);
-  return say_refused(call, job, status, why, session->get());
+  if (!session.ok()) return say_refused(call, session.status(), why);
+  if (const absl::Status found = complete_submission(**session, &*asked); !found.ok())
+    return say_refused(call, found, absl::IsInvalidArgument(found) ? Why::kBadDependency : why);
+  print_request(*given, asked->spec);
+  const absl::StatusOr<int> code = go(**session, std::move(asked->spec));
+  if (code.ok()) return *code;
+  const absl::Status& status = code.status();
+  const bool refused =
+      !absl::IsCancelled(status) && !absl::IsAborted(status) && !absl::IsUnknown(status);
+  return say_refused(call, status, refused ? last_refusal() : Why::kNone);
 }
 
 absl::StatusOr<JobId> submit(cli::Session& session, JobSpec job) {
@@ -495,7 +366,7 @@ absl::StatusOr<int> tell_start(cli::Session& session, JobSpec job) {
       ask_scheduler(session, "try " + client::trial_job_text(job), "");
   if (absl::IsInvalidArgument(answer.status()) || absl::IsFailedPrecondition(answer.status())) {
     const absl::Status& refusal = answer.status();
-    const std::string words = words_for_refused(job, refusal, why_of_dry_run(refusal), &session);
+    const std::string words = words_for_refused(refusal, why_of_dry_run(refusal));
     cli::write_all(2, absl::StrCat("allocation failure: ", words,
                                    words == refusal.message()
                                        ? "\n"

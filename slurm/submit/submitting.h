@@ -19,9 +19,10 @@ namespace xce::slurm {
 inline constexpr int kUsage = 255;  // exit code after wrong options
 using cli::kPatientMs;
 
-Surroundings surroundings();  // this process's
-// Adds the cluster's hosts and queues if the options depend on them.
-absl::Status add_cluster(const Given& given, Surroundings* around);
+absl::StatusOr<Surroundings> surroundings();  // this process's; see own_inheritance()
+// Whether the options depend on the cluster's hosts and queues, which add_cluster() reads.
+bool needs_cluster(const Given& given);
+absl::Status add_cluster(cli::Session& session, Surroundings* around);
 
 // With --verbose, lists the options on standard error.
 void print_options(const Given& given);
@@ -33,14 +34,12 @@ absl::StatusOr<std::string> read_file(const std::string& path);
 // --export-file.
 absl::StatusOr<Given> with_files(const Given& given);
 
-// The jobs that one waits for become its dependencies. A condition on an unknown job counts as met,
-// except that afterok and afternotok are InvalidArgument.
+// The jobs that one waits for become its dependencies. Only tasks of arrays are looked up, and are
+// InvalidArgument if they do not exist. The controllers check the others.
 absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awaited, JobSpec* job);
 
-// Only on a terminal: Slurm accepts these values silently, and programs take messages for errors.
-void warn_on_terminal(const std::vector<std::string>& doubts);
-// The same for the misspelled generic resources of a job, or of a change of one.
-void suggest_resources_on_terminal(cli::Session& session, const JobSpec& spec);
+// Adds to the job what depends on the cluster: its queues, dependencies and stored names.
+absl::Status complete_submission(cli::Session& session, Submission* asked);
 
 // Makes the job that the options ask for, finds the jobs that it waits for, and calls `go` with it.
 // Says what is wrong. Gives the exit code: that of `go`,

@@ -119,15 +119,14 @@ bool begins_next_part(const ScriptLine& line) {
 // Slurm ignores these lines without a warning, although they are nearly always mistakes.
 void warn_of_ignored_lines(const std::string& name, const std::string& script,
                            std::vector<std::string>* warnings) {
-  std::vector<int> malformed;
+  std::vector<int> malformed, late;
   for (const cli::MarkedLine& line : cli::find_marks(script, "#SBATCH")) {
-    const bool is_read = !line.indented && !line.misspelled;
-    if (line.in_head && !is_read) malformed.push_back(line.line);
+    if (line.in_head && (line.indented || line.misspelled)) malformed.push_back(line.line);
+    if (!line.in_head && !line.embedded) late.push_back(line.line);
   }
   cli::warn_of_lines(name, malformed, "ignored: an option line must begin with '#SBATCH '",
                      warnings);
-  cli::warn_of_lines(name, cli::head_lines(script, "#XCE"),
-                     "ignored: sbatch does not read #XCE lines; use 'xce submit', or #SBATCH lines",
+  cli::warn_of_lines(name, late, "ignored: this #SBATCH line comes after the first command",
                      warnings);
 }
 
@@ -167,6 +166,8 @@ absl::StatusOr<Given> read_script_options(const std::vector<Option>& options,
     return absl::InvalidArgumentError(
         absl::StrCat("Invalid directive found in batch script: ", name, ":", where...));
   };
+  if (const std::vector<int> own = cli::head_lines(script, "#XCE"); !own.empty())
+    return invalid(own[0], ": sbatch does not read #XCE lines; use 'xce submit', or #SBATCH lines");
   warn_of_ignored_lines(name, script, warnings);
   std::vector<Given> parts(1);
   for (const auto read : {sbatch_lines, foreign_lines}) {
@@ -198,16 +199,6 @@ absl::StatusOr<Given> read_script_options(const std::vector<Option>& options,
     }
   }
   return Given::of_parts(parts);
-}
-
-void warn_of_late_lines(const std::string& name, const std::string& script,
-                        std::vector<std::string>* warnings) {
-  std::vector<int> late;
-  for (const cli::MarkedLine& line : cli::find_marks(script, "#SBATCH")) {
-    if (!line.in_head) late.push_back(line.line);
-  }
-  cli::warn_of_lines(name, late, "ignored: this #SBATCH line comes after the first command",
-                     warnings);
 }
 
 }  // namespace xce::slurm

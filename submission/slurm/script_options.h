@@ -27,10 +27,6 @@ absl::StatusOr<Given> read_script_options(const std::vector<Option>& options,
                                           const std::string& name, const std::string& script,
                                           bool ignore_pbs, std::vector<std::string>* warnings);
 
-// Reports #SBATCH lines below the first command, which Slurm ignores without a warning.
-void warn_of_late_lines(const std::string& name, const std::string& script,
-                        std::vector<std::string>* warnings);
-
 }  // namespace xce::slurm
 
 #endif  // XCE_SUBMISSION_SLURM_SCRIPT_OPTIONS_H_

@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
+#include "model/types/cluster_name.h"
 #include "submission/layout/early_warning.h"
 #include "submission/layout/job_layout.h"
 #include "submission/layout/job_variables.h"
@@ -172,6 +173,9 @@ bool read_signal(const std::string& text, Draft& draft) {
 }
 
 bool read_array(const std::string& text, Draft& draft) {
+  draft.spec.array.clear();
+  draft.spec.array_limit = 0;
+  if (text.empty()) return true;  // templates leave "--array=" behind
   // Slurm overlooks brackets, empty parts, repeated indices and a limit of 0.
   const std::string plain = absl::StrReplaceAll(text, {{"[", ""}, {"]", ""}});
   const size_t percent = std::min(plain.find('%'), plain.size());
@@ -254,8 +258,9 @@ bool read_open_mode(const std::string& text, Draft& draft) {
 }
 
 bool read_chdir(const std::string& text, Draft& draft) {
-  draft.spec.work_dir = absolute(text, draft.around.dir);
-  return !text.empty();
+  // The controllers expand "~/".
+  draft.spec.work_dir = absl::StartsWith(text, "~") ? text : absolute(text, draft.around.dir);
+  return true;
 }
 
 bool read_mail_type(const std::string& text, Draft& draft) {
@@ -347,6 +352,11 @@ void settle(Draft& draft) {
     options.mail = draft.around.user;
   if (spec.time_limit_s != 0)
     spec.warn_before_s = layout::slurm_warning_s(spec.warn_before_s, spec.time_limit_s);
+  // "-t 60 --deadline=now+1hour" leaves no time to start. Slurm counts in seconds and accepts it.
+  const int64_t spare_ms = options.deadline_ms - std::max(options.begin_ms, draft.around.now_ms) -
+                           int64_t{spec.time_limit_s} * 1000;
+  if (spec.time_limit_s != 0 && options.min_time_s == 0 && std::abs(spare_ms) <= 1000)
+    options.min_time_s = spec.time_limit_s - std::min(60U, spec.time_limit_s / 2);
 }
 
 // The controllers check the deadline too, but do not say which option contradicts it.
@@ -370,7 +380,7 @@ std::vector<std::string> variables_of(const Given& given, const Draft& draft,
                                       const layout::Request& request, uint32_t tasks) {
   std::vector<std::string> out = {absl::StrCat("SLURM_SUBMIT_DIR=", draft.around.dir),
                                   absl::StrCat("SLURM_SUBMIT_HOST=", draft.around.host),
-                                  absl::StrCat("SLURM_CLUSTER_NAME=", kClusterName),
+                                  absl::StrCat("SLURM_CLUSTER_NAME=", kDefaultClusterName),
                                   absl::StrCat("SLURM_JOB_NAME=", draft.spec.name)};
   const auto add = [&out](const char* name, uint64_t value) {
     if (value != 0) out.push_back(absl::StrCat(name, "=", value));
@@ -606,8 +616,11 @@ void settle_script_files(JobSpec* job) {
   const bool array = !job->array.empty();
   if (job->stdout_path.empty())
     job->stdout_path = std::string(layout::default_output(array));
+  // A worker would replace the slashes of a name, but in Slurm they separate directories.
+  const std::string name =
+      absl::StrContains(job->name, '/') ? absl::StrReplaceAll(job->name, {{"%", "%%"}}) : "%x";
   for (Rare<std::string>* path : {&job->stdin_path, &job->stdout_path, &job->stderr_path})
-    *path = script_pattern(*path, array);
+    *path = absl::StrReplaceAll(script_pattern(*path, array), {{"%%", "%%"}, {"%x", name}});
 }
 
 }  // namespace xce::slurm

@@ -29,7 +29,6 @@ std::string refusal_words(const absl::Status& status, Why why);
 // Slurm's answer for the refusal's code, if it is more specific than refusal_words(); otherwise "".
 std::string specific_refusal_words(const absl::Status& status);
 
-inline constexpr char kClusterName[] = "xce";        // programs want one
 inline constexpr uint32_t kUnlimitedS = UINT32_MAX;  // a job's time limit: UNLIMITED
 
 // Slurm's name for a limit on this resource: "QOSGrpCpuLimit" for "QOSGrp{total}" and "cpu". "" if

@@ -405,6 +405,7 @@ void register_cluster(Registry* registry) {
              "ID of the controller to make primary (default: chosen automatically)", "ID");
   register_members(registry, cluster.app);
   register_slurm_release(registry, cluster.app);
+  register_cluster_name(registry, cluster.app);
   register_roles(registry, cluster.app);
 }
 

@@ -7,9 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands/config/keys.h"
 #include "model/access/roles.h"
+#include "model/codes/mistakes.h"
 #include "model/configuration/host_weights.h"
 #include "model/configuration/records.h"
 #include "model/text/words.h"
+#include "model/types/cluster_name.h"
 #include "submission/slurm/release.h"
 
 namespace xce::cli {
@@ -57,6 +59,8 @@ class ConfigReader {
         read_record(Topology(), *node);
       else if (name == "slurm_release")
         read_slurm_release(*node);
+      else if (name == "cluster_name")
+        read_cluster_name(*node);
       else if (name == kAccessTable)
         read_access_table(*node);
       else if (name == kHostWeightsTable)
@@ -185,6 +189,13 @@ class ConfigReader {
     file_->configuration.slurm_release = *name;
   }
 
+  void read_cluster_name(const toml::node& node) {
+    const std::string name = node.value_exact<std::string>().value_or("");
+    if (!is_cluster_name(name))
+      throw TomlError(node, code::kInvalidClusterName(kMaxClusterNameBytes).text());
+    file_->configuration.cluster_name = name;
+  }
+
   void read_access_table(const toml::node& node) {
     AccessPolicy policy;
     ConfigFile::Lines& lines = file_->lines[kAccessTable];
@@ -262,6 +273,8 @@ absl::StatusOr<ConfigFile> read_config_file(const std::string& path, std::string
 absl::StatusOr<std::string> write_config_file(const Configuration& configuration) {
   std::string text;
   absl::Status status;
+  if (!configuration.cluster_name.empty())
+    absl::StrAppend(&text, "cluster_name = \"", configuration.cluster_name, "\"\n");
   if (!configuration.slurm_release.empty())
     absl::StrAppend(&text, "slurm_release = \"", configuration.slurm_release, "\"\n");
   const auto add_table = [&](const std::string& name, const std::string& header,

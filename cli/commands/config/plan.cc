@@ -70,7 +70,8 @@ class ConfigPlanner {
     if (!prune_) keep_other_records();
     RETURN_IF_ERROR(choose_default_queue());
     RETURN_IF_ERROR(choose_default_accounts());
-    compare_slurm_release();
+    compare_text("cluster_name", &Configuration::cluster_name);
+    compare_text("slurm_release", &Configuration::slurm_release);
     compare_access();
     compare_host_weights();
     each_record_list([this](auto list) { compare(current_.*list, wanted_.*list); });
@@ -246,16 +247,15 @@ class ConfigPlanner {
   }
 
   // A file without this key leaves it unchanged, even with --prune.
-  void compare_slurm_release() {
-    static constexpr char kKey[] = "slurm_release";
-    const std::string &now = current_.slurm_release, &wanted = wanted_.slurm_release;
+  void compare_text(const char* key, std::string Configuration::*text) {
+    const std::string &now = current_.*text, &wanted = wanted_.*text;
     if (wanted.empty() || wanted == now) return;
-    const auto keys_with = [](const std::string& value) {
-      return value.empty() ? WrittenKeys() : WrittenKeys{{kKey, absl::StrCat("\"", value, "\"")}};
+    const auto keys_with = [key](const std::string& value) {
+      return value.empty() ? WrittenKeys() : WrittenKeys{{key, absl::StrCat("\"", value, "\"")}};
     };
     plan_.differences.push_back(
-        {ConfigDifference::kChange, kKey, "", keys_with(now), keys_with(wanted)});
-    plan_.change.put.slurm_release = wanted;
+        {ConfigDifference::kChange, key, "", keys_with(now), keys_with(wanted)});
+    plan_.change.put.*text = wanted;
   }
 
   void compare_access() {

@@ -56,6 +56,8 @@ TEST(ConfigPlan, ATableOfWeightsReplacesAllWeights) {
 TEST(ConfigPlan, ChangesTheSlurmReleaseOnlyIfTheFileHasIt) {
   Configuration cluster = cluster_with("");
   EXPECT_EQ(plan_for(cluster, "slurm_release = '24.11'"), "+slurm_release = \"24.11\"\n");
+  EXPECT_EQ(plan_for(cluster, "cluster_name = 'lab'"), "+cluster_name = \"lab\"\n");
+  EXPECT_FALSE(read_config_file("f", "cluster_name = 'my lab'").ok());
   cluster.slurm_release = "24.11";
   const std::string exported = write_config_file(cluster).value();
   EXPECT_EQ(read_config_file("f", exported)->configuration.slurm_release, "24.11");

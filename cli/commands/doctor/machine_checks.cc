@@ -213,7 +213,7 @@ void check_process_limits(const MachineFacts& machine, Check check) {
         StrCat("jobs inherit ", limit, "=", value, ", which can break MPI over InfiniBand"),
         StrCat(override_fix("xce-worker", "Service", StrCat(limit, "=infinity")), kRestartWorker));
   }
-  check.otherwise_ok("locked memory and stack size are unlimited");
+  check.otherwise_ok("jobs may use unlimited locked memory and stack");
 }
 
 void check_cgroups(const MachineFacts& machine, Check check) {

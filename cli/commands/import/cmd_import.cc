@@ -18,7 +18,9 @@
 #include "common/base/files.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
+#include "libxce/client/operations.h"
 #include "model/text/words.h"
+#include "model/types/cluster_name.h"
 
 namespace xce::cli {
 namespace {
@@ -134,6 +136,12 @@ absl::StatusOr<int> apply(const Context& context, SlurmImport& import) {
     ConfigChange change;
     change.put.slurm_release = import.release();
     changes.push_back({"the Slurm release", change});
+  }
+  if (const std::string& name = import.cluster_name();
+      is_cluster_name(name) && name != cluster_name_of(client::cluster_name(session->ctx()))) {
+    ConfigChange change;
+    change.put.cluster_name = name;
+    changes.push_back({"the cluster's name", change});
   }
   const SettingsReview review(*session, /*quiet=*/false);
   absl::Status last;

@@ -41,6 +41,7 @@ class SlurmImport {
   void take_release(const std::string& source, const std::string& version,
                     const std::string& release);
   const std::string& release() const { return release_; }
+  const std::string& cluster_name() const { return cluster_name_; }
 
   // Reads the files and those that they include. Call it once. After an error nothing may be
   // applied, because the part that was not read may hold restrictions.

@@ -131,9 +131,9 @@ class MessagesTest(ShellTest):
         self.assertEqual(files, {"liver.out": "liver\n", ".._5%j.out": "../5%j\n"})
         self.assertEqual(self.sh(f"xce logs {job}_1"), "liver\n")
 
-    def test_tasks_that_share_a_file_get_a_warning(self) -> None:
+    def test_tasks_that_share_a_file_are_refused(self) -> None:
         submit = "xce submit --dry-run --array 1-3 --output one.out"
-        self.assertIn("all tasks write to the same file", self.sh(f"{submit} -- true"))
+        self.assertIn("would write to the same file", self.sh(f"{submit} -- true", succeeds=False))
         self.assertNotIn("same file", self.sh(f"{submit} --append -- true"))
 
     def test_an_array_suggests_a_task_that_it_has(self) -> None:
@@ -164,8 +164,9 @@ class MessagesTest(ShellTest):
     def test_a_host_list_may_have_many_similar_patterns(self) -> None:
         hosts = ",".join(f"n[1-9]-ib{number}" for number in range(300))
         self.sh(f"xce queue add similar --hosts '{hosts}'; xce queue remove similar")
-        self.sh(f"xce submit --dry-run --not-hosts '{hosts}' -- true")
-        job = self.submit(f"--wait --name similar --not-hosts '{hosts}' -- true")
+        options = f"--wait-for-hosts --not-hosts '{hosts}'"
+        self.sh(f"xce submit --dry-run {options} -- true")
+        job = self.submit(f"--wait --name similar {options} -- true")
         self.assertEqual(json.loads(self.sh(f"xce job {job} --json"))["refused_hosts"], hosts)
 
     def test_none_selects_a_feature_or_host_of_that_name(self) -> None:
@@ -174,17 +175,16 @@ class MessagesTest(ShellTest):
             shown = json.loads(self.sh(f"xce job {job} --json"))
             return [shown[key] for key in ("features", "wanted_hosts", "refused_hosts")]
 
-        job = self.submit("--hold -- date")
+        job = self.submit("--hold --wait-for-hosts -- date")
         self.sh("xce pool add odd --provider /bin/false --cpus 1 --max 1 --features none,odd")
         self.addCleanup(self.sh, "xce pool remove odd")
         self.assertEqual(after("--features none --hosts none"), ["none", "", ""])
         self.sh("xce pool modify odd --hosts none")
-        self.assertEqual(after("--features '' --hosts none"), ["", "none", ""])
-        self.assertEqual(after("--hosts '' --not-hosts none"), ["", "", "none"])
+        self.assertEqual(after("--hosts none --not-hosts none"), ["none", "none", "none"])
 
     def test_none_removes_features_and_hosts(self) -> None:
         options = "--features absent --hosts elsewhere --not-hosts other"
-        job = self.submit(f"--hold {options} -- date 2> /dev/null")
+        job = self.submit(f"--hold --wait-for-hosts {options} -- date 2> /dev/null")
         self.sh(f"xce modify {job} --features none --hosts none --not-hosts none")
         shown = json.loads(self.sh(f"xce job {job} --json"))
         self.assertEqual(
@@ -201,30 +201,33 @@ class MessagesTest(ShellTest):
             alone = f"xce --masters 127.0.0.1:{deaf.getsockname()[1]} --deadline 1"
             self.assertIn("cannot tell when", self.sh(f"{alone} submit --dry-run -- true"))
 
-    def test_options_without_effect_get_a_warning(self) -> None:
+    def test_options_without_effect_are_refused(self) -> None:
         (self.home / "one.csv").write_text("id\na\n")
         submit = "xce submit --dry-run --quiet"
-        for options, warning in {
-            "--notify-failure-only": "has no effect without --mail",
-            "--sheet one.csv --input %{id}.fq": "%{...} in %{id}.fq is not replaced",
-            "--sheet one.csv --name %{id}": "%{...} in %{id} is not replaced",
+        for options, refusal in {
+            "--notify-failure-only": "requires --mail",
+            "--max-racks-wait 1h": "requires --within",
+            "--sheet one.csv --input %{id}.fq": "%{...} in %{id}.fq cannot be replaced",
+            "--sheet one.csv --name %{id}": "%{...} in %{id} cannot be replaced",
         }.items():
             with self.subTest(options):
-                self.assertIn(warning, self.sh(f"{submit} {options} -- true"))
-        said = self.sh(f"{submit} --max-racks-wait 1h -- true", succeeds=False)
-        self.assertIn("--max-racks-wait has no effect without --within", said)
-        options = "--within rack --max-racks-wait 1h --mail ann --notify-failure-only"
+                self.assertIn(refusal, self.sh(f"{submit} {options} -- true", succeeds=False))
+        options = (
+            "--wait-for-hosts --within rack --max-racks-wait 1h --mail ann --notify-failure-only"
+        )
         self.assertEqual(self.sh(f"{submit} {options} -- true"), "")
 
-    def test_a_line_that_replaces_resources_gets_a_warning(self) -> None:
+    def test_a_line_that_replaces_resources_is_refused(self) -> None:
         def said(*lines: str) -> str:
             script = "#!/bin/sh\n" + "".join(f"#XCE {line}\n" for line in lines)
             (self.home / "lines.sh").write_text(script)
             # The cluster has none of the licenses.
-            return self.sh("xce submit --dry-run --quiet lines.sh 2>&1 | sed '/0 licences of/d'")
+            return self.sh(
+                "xce submit --dry-run --quiet --wait-for-hosts lines.sh 2>&1 | sed '/0 licences of/d'"
+            )
 
         for option in ("--gres", "--license"):
-            self.assertIn(f":3: this {option} replaces", said(f"{option} a:1", f"{option} b:1"))
+            self.assertIn(f":3: {option} is also on", said(f"{option} a:1", f"{option} b:1"))
             self.assertEqual(said(f"{option} a:1 {option} b:1", "--env A=1", "--env B=1"), "")
         self.assertIn("did you mean --memory? (see", said("--mem 1G"))
         self.assertIn("did you mean --queue?", said("--partition=gpu"))

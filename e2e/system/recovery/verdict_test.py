@@ -198,7 +198,7 @@ class CauseTest(VerdictCase):
 
     def test_a_handler_finds_a_time_limit_before_the_controllers_know(self) -> None:
         job_id = self.submit(
-            "--hosts n1 --time 5 --grace 60", f"SLURM_JOB_ID=$XCE_JOB_ID; {self.ASK}"
+            "--hosts n1 --time 5s --grace 60", f"SLURM_JOB_ID=$XCE_JOB_ID; {self.ASK}"
         )
         self.prints(job_id, "up")
         self.faults.pause_worker("n1")

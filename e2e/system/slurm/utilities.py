@@ -28,8 +28,8 @@ def first_task(folder: pathlib.Path) -> None:
     await_state(folder, submit(folder, f"-d afterok:{array}_1 --wrap true"), "COMPLETED")
     whole = submit(folder, f"-d afterok:{array} --wrap true")
     eventually(folder, f"squeue -h -j {whole} -o %r", "DependencyNeverSatisfied")
-    refused = f"sbatch -a 2 -d aftercorr:{array} --wrap true"
-    expect_match(folder, refused, "indices must match the first indices", code=1)
+    second = submit(folder, f"-a 2 -d aftercorr:{array} --wrap true")
+    eventually(folder, f"squeue -h -j {second} -o %r", "DependencyNeverSatisfied")
 
 
 def job_updates(folder: pathlib.Path) -> None:

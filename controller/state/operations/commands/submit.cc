@@ -10,6 +10,7 @@
 
 #include "common/base/version.h"
 #include "controller/state/operations/jobs/admission/admission.h"
+#include "controller/state/operations/jobs/admission/mistakes.h"
 #include "controller/state/operations/jobs/attempts/after_end.h"
 #include "controller/state/operations/jobs/admission/card_types.h"
 #include "controller/state/operations/jobs/admission/doubtful_requests.h"
@@ -239,6 +240,7 @@ Result admit_new_job(const Tables& tables, const Identity& who, JobSpec& spec) {
   const size_t tasks = std::max<size_t>(1, spec.array.size());
   if (!tables.follows(rule::kUserLimits) && tables.jobs.waiting() + tasks > kMaxWaitingJobs01)
     return refuse(code::kTooManyWaitingJobs(kMaxWaitingJobs01));
+  if (tables.follows(rule::kRefusedMistakes)) await_whole_jobs(tables, spec);
   if (Result r = check_dependencies(tables, spec); r.status) return r;
   note_given_tasks(tables, spec);
   return admit(tables, {Route::kSubmit, who, tasks}, spec);

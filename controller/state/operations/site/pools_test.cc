@@ -331,7 +331,8 @@ TEST_F(PoolsTest, AdmitsWhatOnlyAPoolCouldRun) {
   put(wide);
   EXPECT_EQ(submit(2, 4), "");
   EXPECT_EQ(submit(1, 4, "p-9"), "");
-  EXPECT_EQ(submit(1, 5), "resources_unavailable");
+  EXPECT_EQ(submit(1, 5),
+            since(kFirstVersion) < kVersion08 ? "resources_unavailable" : "hosts_lack_cpus");
   EXPECT_EQ(submit(3, 1), "too_few_eligible_hosts");
   bring_up("p-1");
   EXPECT_EQ(submit(2, 4), "");

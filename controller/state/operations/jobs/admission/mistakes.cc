@@ -229,6 +229,15 @@ void respell_names(const Tables& tables, JobSpec& spec) {
   spec.options = std::move(options);
 }
 
+void await_whole_jobs(const Tables& tables, JobSpec& spec) {
+  if (!spec.options->slurm || spec.dependencies.empty()) return;
+  std::vector<Dependency> dependencies = spec.dependencies.get();
+  for (Dependency& dependency : dependencies)
+    if (const Job* const whole = tables.jobs.find_by_part(dependency.job))
+      dependency.job = whole->id;
+  spec.dependencies = std::move(dependencies);
+}
+
 Result check_against_hosts(const Tables& tables, const JobSpec* before, const JobSpec& spec) {
   if (before != nullptr && (tables.work.is_spent() || asks_same_of_hosts(*before, spec))) return {};
   const JobOptions& options = spec.options;

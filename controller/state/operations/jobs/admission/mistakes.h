@@ -17,6 +17,10 @@ Result settle_paths(const JobSpec* before, JobSpec& spec);
 // stored spelling.
 void respell_names(const Tables& tables, JobSpec& spec);
 
+// Slurm's commands show each part of a heterogeneous job as a job. Makes a job from these commands
+// that depends on a part depend on its whole job.
+void await_whole_jobs(const Tables& tables, JobSpec& spec);
+
 // Refuses a job that the hosts of its queue could never run, or that excludes an unknown host. It
 // accepts a job with wait_for_hosts, and any job while the cluster has no hosts, unless the job has
 // must_fit. `before` is as above: a change is checked only if it concerns hosts.
