@@ -112,6 +112,18 @@ class PodTest(unittest.TestCase):
         wait_for("the next job to end", lambda: xce(f"job {later}")["state"] == "COMPLETED")
         return sorted(file.name for file in SHM.iterdir())
 
+    def test_the_backup_pod_takes_a_private_backup(self) -> None:
+        """It does so at once if there is no recent one."""
+        folder = WORK / "backups"
+        contained = "unshare --pid --fork --kill-child".split()
+        command = [*contained, str(POD / "backup"), str(folder), "2"]
+        with subprocess.Popen(command, env=credentials("user-root")) as pod:
+            try:
+                [backup] = wait_for("a backup", lambda: list(folder.glob("*.backup")))
+            finally:
+                pod.kill()
+        self.assertEqual(backup.stat().st_mode & 0o077, 0)
+
     def test_runs_the_health_check_of_the_site(self) -> None:
         """The worker passes no variables to a health check."""
         check = WORK / "check"

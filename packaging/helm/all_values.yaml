@@ -3,7 +3,7 @@
 image: {tag: mark10, pullSecrets: [mark11]}
 users: [{name: mark12, uid: 2000000}, {name: mark13, uid: 1001}]
 volumes: [{name: home, persistentVolumeClaim: {claimName: mark14}}]
-volumeMounts: [{name: home, mountPath: /mark15}]
+volumeMounts: [{name: home, mountPath: /home/mark15}]
 controller:
   flags: [--mark16]
   storage: {className: mark17}
@@ -17,6 +17,7 @@ apiServer:
   configSecret: mark46
   hostNames: [mark22]
   resources: {limits: {mark23: 1}}
+backup: {keep: 3, storage: {className: mark55}, podPatch: {spec: {priorityClassName: mark56}}}
 scheduler:
   flags: [--mark24]
   resources: {limits: {mark25: 1}}

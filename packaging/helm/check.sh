@@ -3,7 +3,7 @@
 set -euo pipefail
 chart=packaging/helm/xce
 export KUBECONFIG=/nonexistent # no cluster is asked
-common=(--kube-version 1.30.0 --namespace batch --set image.repository=xce)
+common=(--kube-version 1.30.0 --namespace batch --set image.repository=xce --set ephemeral=true)
 
 fail() {
   echo "$chart: $*"
@@ -31,6 +31,9 @@ grep -o 'mark[0-9]\+' packaging/helm/all_values.yaml | while read -r value; do
 done
 
 refuses repository --set image.repository=
+refuses /home --set ephemeral=false
+refuses /home --set ephemeral=false --set 'volumeMounts[0].mountPath=/homework'
+output=$(render --set ephemeral=false --set 'volumeMounts[0].mountPath=/home/') || fail "$output"
 refuses replica --set worker.replica=3
 refuses cpus --set worker.cpus=500m
 refuses shmMiB --set worker.shmMiB=0

@@ -24,6 +24,7 @@ def render(*options: str, kubeconfig: str = os.devnull) -> subprocess.CompletedP
     """Runs `helm template`, which renders revision 1."""
     command = ["helm", "template", "xce", str(CHART), f"--kubeconfig={kubeconfig}", *options]
     command += ["--kube-version=1.30.0", "--namespace=batch", "--set=image.repository=xce"]
+    command += ["--set=ephemeral=true"]
     return subprocess.run(command, capture_output=True, text=True, check=False)
 
 
@@ -183,7 +184,7 @@ class ChartTest(unittest.TestCase):
 
     def test_the_daemons_pass_a_quota_and_the_level_restricted(self) -> None:
         """Only the container that prepares the volume needs root."""
-        for component in ("controller", "scheduler", "certificates"):
+        for component in ("controller", "scheduler", "certificates", "backup"):
             spec = self._pod(component)["spec"]
             for container in spec["containers"] + spec.get("initContainers", []):
                 self.assertEqual(container["resources"]["requests"].keys(), {"cpu", "memory"})
@@ -204,20 +205,36 @@ class ChartTest(unittest.TestCase):
             self.assertIn("topology.kubernetes.io/zone", str(preferred))
 
     def test_annotations_tell_other_tools_to_leave_workers_alone(self) -> None:
-        """Whether an autoscaler may evict a worker is the site's decision."""
+        """An autoscaler may evict a worker only if the site says so."""
         key = "cluster-autoscaler.kubernetes.io/safe-to-evict"
         for component in ("worker", "pools"):
             for option, expected in (
-                (f"--set={component}.drainSeconds=3600", None),
-                (f"--set-json={component}.podAnnotations={json.dumps({key: 'false'})}", "false"),
+                (f"--set={component}.drainSeconds=3600", "false"),
+                (f"--set-json={component}.podAnnotations={json.dumps({key: 'true'})}", "true"),
             ):
                 annotations = self._pod(component, option)["metadata"]["annotations"]
                 self.assertEqual(annotations.get(key), expected)
         self.assertEqual(annotations["argocd.argoproj.io/sync-options"], "Prune=false")
 
-    def test_workers_run_only_the_sites_health_check(self) -> None:
-        """An upgrade must not turn on a check, which can stop jobs."""
-        for values, check in (("worker.gpus=1", ""), ("worker.healthCheck=/own", "/own")):
+    def test_backups_are_on_unless_the_site_turns_them_off(self) -> None:
+        """An upgrade with --reuse-values lacks the values, as null does here."""
+        for values, is_on in (
+            ("backup.keep=7", True),
+            ("backup=null", True),
+            ("backup.keep=0", False),
+        ):
+            done = render(f"--set={values}")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual('/var/backups/xce, "7"' in done.stdout, is_on, values)
+            self.assertEqual("name: xce-backup" in done.stdout, is_on, values)
+
+    def test_workers_check_their_gpus_unless_the_site_has_a_check(self) -> None:
+        """A pod cannot read the kernel's log, so a failed card would keep getting jobs."""
+        for values, check in (
+            ("worker.gpus=0", ""),
+            ("worker.gpus=1", "/usr/libexec/xce/xce_gpu_health"),
+            ("worker.gpus=1,worker.healthCheck=/own", "/own"),
+        ):
             manifest = self._manifest("worker", f"--set={values}")
             self.assertIn(f'HEALTH_CHECK, value: "{check}"', manifest)
 

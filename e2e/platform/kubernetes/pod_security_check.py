@@ -51,6 +51,7 @@ def _pods(plane: ControlPlane, component: str, *options: str) -> list[Any]:
     """Returns the pods that a component's objects would create."""
     rendered = plane.helm(
         *("template", "xce", CHART, "--set=image.repository=xce,pools.namespace=pools"),
+        "--set=ephemeral=true",
         *(f"--show-only=templates/{component}.yaml", *options),
     )
     pods = []

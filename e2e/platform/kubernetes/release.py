@@ -38,6 +38,7 @@ VALUES = {
     },
     "pools": {"namespace": POOL_NAMESPACE, "requests": _REQUESTS, "drainSeconds": 30},
     "controller": {"flags": CONTROLLER_FLAGS},
+    "backup": {"keep": 0},  # the node has volumes only for the controllers
     "probes": {"periodSeconds": 30, "timeoutSeconds": 30},
 }
 

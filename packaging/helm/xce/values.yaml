@@ -16,10 +16,12 @@ users:
   - name: user
     uid: 1000
 
-# For the login pod, the workers and the pools' pods, as in a pod's manifest. Without a shared
-# volume, such as one at /home, a job's files stay in the pod in which it ran.
+# For the login pod, the workers and the pools' pods, as in a pod's manifest. A shared volume at
+# /home is required.
 volumes: []
 volumeMounts: []
+# Does without that volume. The files in a pod are then lost with it, as in each upgrade.
+ephemeral: false
 
 # There are always three controllers. Each pod also has an API server.
 controller:
@@ -52,6 +54,16 @@ apiServer:
   stopDelaySeconds: 10
   resources:
     requests: {cpu: 50m, memory: 64Mi}
+
+# A pod takes a backup daily. It has the controllers' resources, nodeSelector and tolerations.
+backup:
+  # How many to keep. 0: you take backups yourself.
+  keep: 7
+  # As for the controllers.
+  storage:
+    size: 20Gi
+    className: ""
+  podPatch: {}
 
 # There are always two schedulers, of which one stands by.
 scheduler:
@@ -89,10 +101,10 @@ worker:
   drainSeconds: 3600
   # How many workers may be evicted at the same time.
   maxUnavailable: 1
-  # Path of a health check. With GPUs, use /usr/libexec/xce/xce_gpu_health. The chart needs
+  # Path of a health check. Default with GPUs: /usr/libexec/xce/xce_gpu_health. The chart needs
   # --health-check for draining.
   healthCheck: ""
-  # For example, karpenter.sh/do-not-disrupt: "true" keeps that autoscaler from evicting a worker.
+  # These can override the annotations that keep Cluster Autoscaler and Karpenter from evicting it.
   podAnnotations: {}
   # Further flags of xcecd.
   flags: []

@@ -185,7 +185,10 @@ searches:
 
 {{/* A worker's annotations. Takes the values of the workers or of the pools, and the defaults. */}}
 {{- define "xce.workerAnnotations" -}}
-{{- mergeOverwrite (last .) ((first .).podAnnotations | default dict) | toJson }}
+{{- /* An autoscaler waits only minutes for a pod, so it would kill the jobs. */}}
+{{- $stay := dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "false" }}
+{{- $_ := set $stay "karpenter.sh/do-not-disrupt" "true" }}
+{{- mergeOverwrite $stay (last .) ((first .).podAnnotations | default dict) | toJson }}
 {{- end }}
 
 {{/* The data of the ConfigMap of users, in the format of libnss-extrausers. */}}

@@ -24,3 +24,10 @@
 {{- if and .Values.worker.gpuType (not .Values.worker.gpus) }}
 {{- fail "worker.gpuType needs worker.gpus" }}
 {{- end }}
+{{- $hasHome := false }}
+{{- range .Values.volumeMounts }}
+{{- $hasHome = or $hasHome (hasPrefix "/home/" (print (clean (toString .mountPath)) "/")) }}
+{{- end }}
+{{- if not (or $hasHome .Values.ephemeral) }}
+{{- fail "volumeMounts needs a shared volume at /home, or the users' files are lost with each pod; to accept that, set ephemeral=true" }}
+{{- end }}

@@ -21,7 +21,8 @@ spec:
         {{- include "xce.flags" $worker.flags | indent 8 }}
       env:
         - {name: DRAIN_SECONDS, value: "{{ int $worker.drainSeconds }}"}
-        - {name: HEALTH_CHECK, value: {{ quote $worker.healthCheck }}}
+        {{- $usual := ternary "" "/usr/libexec/xce/xce_gpu_health" (empty $worker.gpus) }}
+        - {name: HEALTH_CHECK, value: {{ $worker.healthCheck | default $usual | quote }}}
         - {name: CLEAN_SHM, value: "{{ not (empty (include "xce.shmMount" .)) }}"}
       readinessProbe:
         exec: {command: [/usr/libexec/xce/pod/worker_ready]}
