@@ -96,7 +96,9 @@ uint64_t known_peak_kb(const std::vector<pid_t>& pids, uint64_t now_kb) {
   uint64_t peak_kb = now_kb;
   for (const pid_t pid : pids) {
     const std::string about = read_small_file("/proc/" + std::to_string(pid) + "/status");
-    peak_kb = std::max(peak_kb, proc_field(about, "VmHWM:").value_or(0));
+    const uint64_t most_kb = proc_field(about, "VmHWM:").value_or(0);
+    const uint64_t files_kb = proc_field(about, "RssFile:").value_or(0);
+    peak_kb = std::max(peak_kb, most_kb - std::min(most_kb, files_kb));
   }
   return peak_kb;
 }
@@ -175,13 +177,13 @@ void signal_process(pid_t pid, int signal, const std::function<bool()>& is_it, i
 }
 
 TreeUsage usage_of(const std::vector<pid_t>& pids) {
-  static const uint64_t page_kb = static_cast<uint64_t>(sysconf(_SC_PAGESIZE)) / 1024;
   TreeUsage usage;
   for (pid_t pid : pids) {
-    uint64_t size = 0, resident = 0;
-    std::istringstream in(read_small_file("/proc/" + std::to_string(pid) + "/statm"));
-    if (!(in >> size >> resident)) continue;
-    usage.memory_kb += resident * page_kb;
+    const std::string about = read_small_file("/proc/" + std::to_string(pid) + "/status");
+    if (about.empty()) continue;
+    const auto kb = [&about](const char* label) { return proc_field(about, label).value_or(0); };
+    usage.memory_kb += kb("RssAnon:") + kb("RssShmem:");
+    usage.mapped_files_kb = std::max(usage.mapped_files_kb, kb("RssFile:"));
     ++usage.processes;
   }
   return usage;

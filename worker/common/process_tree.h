@@ -34,7 +34,8 @@ std::vector<pid_t> session_members(pid_t session);
 
 // What processes use at this moment, together.
 struct TreeUsage {
-  uint64_t memory_kb = 0;  // resident; shared pages count once a process
+  uint64_t memory_kb = 0;  // resident, without cached files; shared pages count once a process
+  uint64_t mapped_files_kb = 0;  // the most that one process has of those files
   uint32_t processes = 0;
 };
 TreeUsage usage_of(const std::vector<pid_t>& pids);

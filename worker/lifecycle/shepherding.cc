@@ -12,14 +12,13 @@
 namespace xce::worker {
 namespace {
 
-constexpr int64_t kSweepMs = 20;         // between two rounds of SIGKILL
-constexpr int64_t kGiveUpMs = 30'000;    // of SIGKILL without effect: processes stuck in the kernel
-constexpr int64_t kCloseMs = 500;        // for closing the PAM session of a killed job
-constexpr int64_t kBriefMs = 100;        // after a job that ends sooner, the shepherd takes another
-constexpr int64_t kLookMs = 500;         // between two looks at the lease and at what the job uses
-constexpr int64_t kMaxSampleMs = 30000;  // between two samples of the tasks, as in Slurm
-constexpr int64_t kPausedLookMs = 25;    // between two looks at a lease that has expired
-constexpr int64_t kStopWaitMs = 2000;    // from SIGTSTP to SIGSTOP, as in Slurm
+constexpr int64_t kSweepMs = 20;       // between two rounds of SIGKILL
+constexpr int64_t kGiveUpMs = 30'000;  // of SIGKILL without effect: processes stuck in the kernel
+constexpr int64_t kCloseMs = 500;      // for closing the PAM session of a killed job
+constexpr int64_t kBriefMs = 100;      // after a job that ends sooner, the shepherd takes another
+constexpr int64_t kLookMs = 500;       // between two looks at the lease and at what the job uses
+constexpr int64_t kPausedLookMs = 25;  // between two looks at a lease that has expired
+constexpr int64_t kStopWaitMs = 2000;  // from SIGTSTP to SIGSTOP, as in Slurm
 constexpr int64_t kMaxWaitMs = 1'000'000;
 
 // 0 if the word is missing or not a number.
@@ -53,7 +52,6 @@ Shepherding::Shepherding(ShepherdSpec spec, ShepherdedJob* job, const Clocks* cl
   if (spec_.job.spec.step != nullptr) earliest_s_ = earliest_timeout_s(spec_.job);
   set_limit(spec_.job.spec.time_limit_s);
   if (job_->needs_polling()) measure_at_ = start_ms_ + kLookMs;
-  if (spec_.step_tasks() > 1) sample_at_ = start_ms_ + kLookMs;
   if (spec_.leased()) lease_look_at_ = start_ms_ + kLookMs;
 }
 
@@ -74,9 +72,8 @@ bool Shepherding::run(bool reusable) {
 }
 
 int64_t Shepherding::timeout_ms() const {
-  const int64_t deadline_ms =
-      std::min({warn_at_, limit_at_, kill_at_, sweep_at_, give_up_at_, measure_at_, sample_at_,
-                lease_look_at_, stop_at_, notice_ends_at_});
+  const int64_t deadline_ms = std::min({warn_at_, limit_at_, kill_at_, sweep_at_, give_up_at_,
+                                        measure_at_, lease_look_at_, stop_at_, notice_ends_at_});
   return deadline_ms == kNever ? -1 : std::clamp<int64_t>(deadline_ms - now_ms(), 0, kMaxWaitMs);
 }
 
@@ -200,10 +197,6 @@ void Shepherding::on_time() {
   if (now >= sweep_at_) {
     sweep_at_ = now + kSweepMs;
     signal_all(kSigKill);
-  }
-  if (now >= sample_at_) {  // the interval doubles, so that short steps are sampled too
-    sample_at_ = now + std::min(now - start_ms_, kMaxSampleMs);
-    job_->sample_tasks();
   }
   if (now >= give_up_at_) course_.stuck = true;
 }

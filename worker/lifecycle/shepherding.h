@@ -80,8 +80,6 @@ class ShepherdedJob {
   // Whether some limit must be enforced by calling measure(), for lack of a cgroup.
   virtual bool needs_polling() const = 0;
   virtual Excess measure() = 0;
-  // Records the memory of a step's largest task, for describe_exit().
-  virtual void sample_tasks() {}
   // Writes why the job is stopped to its error output.
   virtual void announce_stop(const ShepherdSpec& spec, StopCause cause, const HostFault& fault) = 0;
 
@@ -167,7 +165,7 @@ class Shepherding {
   Status last_records_;  // has the start, if that was seen together with the end
   int64_t warn_at_ = kNever, limit_at_ = kNever, kill_at_ = kNever, sweep_at_ = kNever;
   int64_t give_up_at_ = kNever, measure_at_ = kNever, lease_look_at_ = kNever;
-  int64_t sample_at_ = kNever, notice_ends_at_ = kNever;
+  int64_t notice_ends_at_ = kNever;
   int64_t stop_at_ = kNever;                      // SIGSTOP follows SIGTSTP
   uint32_t clock_stopped_s_ = 0;                  // see ClockStops
   int64_t own_stops_ms_ = 0, stopped_at_ms_ = 0;  // the same, as this shepherd has measured it

@@ -62,7 +62,6 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   void kill_cgroup() override {}
   bool needs_polling() const override { return false; }
   Excess measure() override { return {}; }
-  void sample_tasks() override { absl::StrAppend(&samples, now_ms, " "); }
   void announce_stop(const ShepherdSpec& /*spec*/, StopCause /*cause*/,
                      const HostFault& /*fault*/) override {}
   StatusStarted describe_start(bool /*alive*/) override { return {}; }
@@ -111,7 +110,7 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   std::string orders;
   std::optional<ProcessEnd> end;
   ProcessEnd end_at_sigkill{128 + kSigKill, kSigKill};
-  std::string signals, files, outcome, samples;  // what the shepherd did
+  std::string signals, files, outcome;  // what the shepherd did
   std::vector<stream::StopKind> answers;
   stream::StopKind mark = stream::StopKind::kNone;  // if it preceded all signals
 
@@ -550,20 +549,6 @@ TEST(Shepherding, OnlyASlurmScriptFailsIfAUsersSignalKillsIt) {
     EXPECT_EQ(outcome(false, order), "KILLED");
   }
   EXPECT_EQ(outcome(true, "kill 0\n"), "KILLED");
-}
-
-TEST(Shepherding, SamplesSeveralTasksAtGrowingIntervals) {
-  const auto samples = [](uint32_t tasks) {
-    ShepherdSpec spec;
-    spec.job.spec.step = std::make_shared<Step>(Step{17});
-    spec.job.allocs = {{"n1", 2, 200, {}, tasks}};
-    FakeJob job;
-    job.script[100'000] = [&] { job.end = {0, 0}; };
-    supervise(spec, &job);
-    return job.samples;
-  };
-  EXPECT_EQ(samples(1), "");
-  EXPECT_EQ(samples(2), "500 1000 2000 4000 8000 16000 32000 62000 92000 ");
 }
 
 TEST(Guarding, PausesTheJobOfAShepherdThatWaitsForADisk) {

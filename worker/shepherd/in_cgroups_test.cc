@@ -2,7 +2,9 @@
 // hierarchy mounted for the test alone. Where the machine has bound memory, pids and cpu to version
 // 1, the one of version 2 limits nothing, but membership, nesting and cgroup.kill are the kernel's;
 // the files that set limits are tested in job_cgroup_test.cc.
+#include <linux/magic.h>
 #include <sys/resource.h>
+#include <sys/vfs.h>
 #include <sys/sysmacros.h>
 
 #include <algorithm>
@@ -230,6 +232,18 @@ TEST_F(InCgroups, TheKernelEndsAJobThatTakesTooMuchMemory) {
   getrusage(RUSAGE_SELF, &own);
   const uint64_t most_kb = std::max<uint64_t>(48 * 1024, own.ru_maxrss) + 16 * 1024;
   EXPECT_LE(exit.peak_memory_kb, most_kb) << "it was kept to its limit";
+}
+
+TEST_F(InCgroups, ThePeakOmitsCachedFiles) {
+  spec_.cgroups = find_job_cgroups("");
+  spec_.job.spec.memory_mb = 1000;
+  script("#!/bin/sh\nhead -c 200M /dev/zero > cached; rm cached\n");
+  rusage own{};
+  getrusage(RUSAGE_SELF, &own);
+  struct statfs disk {};
+  ASSERT_EQ(statfs(spec_.job.spec.work_dir.c_str(), &disk), 0);
+  if (disk.f_type == TMPFS_MAGIC) GTEST_SKIP() << "files are memory here";
+  EXPECT_LT(run().peak_memory_kb, static_cast<uint64_t>(own.ru_maxrss) + 50 * 1024);
 }
 
 }  // namespace

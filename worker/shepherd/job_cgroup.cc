@@ -394,7 +394,18 @@ bool JobCgroup::host_ran_out_of_memory() const {
 
 bool JobCgroup::refused_a_process() const { return counts("/pids.events", "max"); }
 
-uint64_t JobCgroup::peak_memory_kb() const {
+std::optional<uint64_t> JobCgroup::resident_memory_kb() const {
+  for (const std::string& dir : dirs_) {
+    const std::string stat = may_have(dir, "memory") ? read_small_file(dir + "/memory.stat") : "";
+    if (stat.empty()) continue;
+    const uint64_t version_2 = count_in(stat, "anon") + count_in(stat, "shmem");
+    const uint64_t version_1 = count_in(stat, "total_rss") + count_in(stat, "total_shmem");
+    return std::max(version_1, version_2) / 1024;
+  }
+  return std::nullopt;
+}
+
+uint64_t JobCgroup::peak_charge_kb() const {
   uint64_t bytes = 0;
   for (const std::string& dir : dirs_) {
     for (const char* file : {"/memory.peak", "/memory.max_usage_in_bytes"})

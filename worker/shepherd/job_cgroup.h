@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -94,8 +95,10 @@ class JobCgroup {
   bool refused_a_process() const;
   // Whether such a kill happened although the job was within its own limit (version 2 only).
   bool host_ran_out_of_memory() const;
-  // The most memory that the whole job had at once, in KiB; 0: not known.
-  uint64_t peak_memory_kb() const;
+  // The most that was charged to the whole job at once, with cached files; 0: not known.
+  uint64_t peak_charge_kb() const;
+  // What the whole job has now, without cached files.
+  std::optional<uint64_t> resident_memory_kb() const;
 
  private:
   bool set_limits(const std::string& dir, const CgroupLimits& limits);

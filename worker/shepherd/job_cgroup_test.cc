@@ -45,7 +45,10 @@ TEST(JobCgroup, LimitsMemoryProcessorsAndProcessesOfVersionTwo) {
   std::ofstream(dir + "/memory.peak") << "2048000\n";
   EXPECT_TRUE(group.killed_for_memory());
   EXPECT_TRUE(group.refused_a_process());
-  EXPECT_EQ(group.peak_memory_kb(), 2000u);
+  EXPECT_EQ(group.peak_charge_kb(), 2000u);
+  EXPECT_EQ(group.resident_memory_kb(), std::nullopt);
+  std::ofstream(dir + "/memory.stat") << "anon 102400\nfile 1945600\nshmem 10240\nanon_thp 7\n";
+  EXPECT_EQ(group.resident_memory_kb(), 110u);
   std::ofstream(dir + "/cgroup.kill") << "";
   group.kill_all();
   EXPECT_EQ(content(dir + "/cgroup.kill"), "1");

@@ -188,6 +188,13 @@ TEST_F(ShepherdTest, AJobThatDidNotAskNeedsNoLease) {
 
 // ---- limits where no control group can be made
 
+TEST_F(ShepherdTest, ThePeakAddsUpTheProcessesOfAJobWithoutALimit) {
+  script(
+      "#!/bin/sh\nhog() { head -c 60M /dev/zero | tail -c 60M | (sleep 2.5; cat) >/dev/null; }\n"
+      "hog & hog & wait\n");
+  EXPECT_GT(run().peak_memory_kb, 90u * 1024);
+}
+
 TEST_F(ShepherdTest, MemoryOfTheWholeJobIsLimitedByLooking) {
   // Two processes of 60 MiB each, of which none alone is over.
   script(

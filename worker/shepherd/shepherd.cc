@@ -36,6 +36,7 @@
 #include "worker/shepherd/outcome.h"
 #include "worker/common/polled_limits.h"
 #include "worker/common/process_tree.h"
+#include "worker/shepherd/peak_memory.h"
 #include "worker/shepherd/start_job.h"
 #include "worker/shepherd/status_file.h"
 #include "worker/shepherd/stop_notice.h"
@@ -108,7 +109,6 @@ class Shepherd final : private ShepherdedJob {
   void kill_cgroup() override { cgroup_->kill_all(); }
   bool needs_polling() const override;
   Excess measure() override;
-  void sample_tasks() override;
   void announce_stop(const ShepherdSpec& spec, StopCause cause, const HostFault& fault) override;
   StatusStarted describe_start(bool alive) override;
   void describe_exit(const ShepherdSpec& spec, const Course& course, StatusExit* exit) override;
@@ -147,7 +147,8 @@ class Shepherd final : private ShepherdedJob {
   bool first_ended_ = false, no_children_ = false, completed_ = false;
   uint64_t earlier_cpu_ms_ = 0;
   int64_t children_user_us_ = 0, children_system_us_ = 0;
-  uint64_t peak_memory_kb_ = 0, cgroup_peak_kb_ = 0, peak_task_kb_ = 0;
+  std::optional<PeakMemory> peak_;  // from the start of the first process
+  uint64_t cgroup_peak_kb_ = 0;
 };
 
 bool Shepherd::run(bool reusable) {
@@ -174,6 +175,7 @@ bool Shepherd::run(bool reusable) {
   pollfd arrived[2] = {{signal_fd_.get(), POLLIN, 0}, {control_.get(), POLLIN, 0}};
   start_ = std::make_unique<JobStart>(spec_, job_dir_, *cgroup_, poll(arrived, 2, 0) != 0);
   pid_ = start_->pid();
+  peak_.emplace(cgroup_.get(), spec_.step_tasks(), clocks_.monotonic_ms());
   if (pid_ == 0) return fail({start_->error(), start_->exit_code()});
   if (!shepherding.run(reusable)) return false;
   if (completed_) carryover_->keep_cgroup(spec_, cgroup_peak_kb_, std::move(cgroup_));
@@ -216,7 +218,11 @@ Shepherd::Wakeup Shepherd::wait(int64_t timeout_ms) {
                    {control_.get(), POLLIN, 0},
                    {requests_.fd(), POLLIN, 0},
                    start_->events()};
-  poll(fds, 4, static_cast<int>(timeout_ms));
+  const int64_t sample_ms = peak_->next_sample_ms() - clocks_.monotonic_ms();
+  const bool samples = timeout_ms < 0 || sample_ms <= timeout_ms;
+  if (poll(fds, 4, static_cast<int>(samples ? std::max<int64_t>(sample_ms, 0) : timeout_ms)) == 0 &&
+      samples)
+    peak_->sample(clocks_.monotonic_ms());
   Wakeup wakeup;
   if (fds[2].revents != 0) wakeup.request = requests_.receive();
   wakeup.orders = fds[1].revents != 0;
@@ -264,8 +270,7 @@ Shepherd::Reaped Shepherd::reap() {
     if (pid <= 0) break;
     children_user_us_ += microseconds_of(usage.ru_utime);
     children_system_us_ += microseconds_of(usage.ru_stime);
-    peak_memory_kb_ = std::max<uint64_t>(peak_memory_kb_, usage.ru_maxrss);
-    peak_task_kb_ = std::max<uint64_t>(peak_task_kb_, usage.ru_maxrss);  // of one process
+    peak_->add_ended_process(usage.ru_maxrss);
     if (pid != pid_ || std::exchange(first_ended_, true)) continue;
     const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
     reaped.first = {signal != 0 ? 128 + signal : WEXITSTATUS(status),
@@ -345,17 +350,10 @@ Shepherd::Excess Shepherd::measure() {
   const uint64_t limit_kb = spec_.job.spec.memory_mb * 1024;
   const bool looks_over = spec_.job.spec.memory_mb != 0 && usage.memory_kb > limit_kb;
   if (looks_over) usage.memory_kb = std::min(usage.memory_kb, certain_memory_kb(tree));
-  peak_memory_kb_ = std::max(peak_memory_kb_, usage.memory_kb);
+  if (looks_over) peak_->add_measurement(usage.memory_kb);
   return {looks_over && usage.memory_kb > limit_kb,
           spec_.max_processes != 0 && !cgroup_->limits_processes() &&
               count_threads(tree) > spec_.max_processes};
-}
-
-void Shepherd::sample_tasks() {
-  const std::vector<pid_t> tree = descendants(getpid());
-  peak_task_kb_ = std::max(peak_task_kb_, largest_task(tree).seen_kb);
-  if (cgroup_->peak_memory_kb() == 0)
-    peak_memory_kb_ = std::max(peak_memory_kb_, usage_of(tree).memory_kb);
 }
 
 // ---- files --------------------------------------------------------------------------------------
@@ -398,16 +396,13 @@ void Shepherd::describe_exit(const ShepherdSpec& spec, const Course& course, Sta
                      {job, descendants(getpid()), spec.cgroups, name.job, name.step});
   }
   completed_ = exit->outcome == "COMPLETED";
-  cgroup_peak_kb_ = cgroup_->peak_memory_kb();
+  cgroup_peak_kb_ = cgroup_->peak_charge_kb();
   exit->cpu_ms = static_cast<uint64_t>((children_user_us_ + children_system_us_) / 1000);
   exit->system_cpu_ms = static_cast<uint64_t>(children_system_us_ / 1000);
   exit->user_cpu_ms = exit->cpu_ms - exit->system_cpu_ms;
-  exit->peak_memory_kb = std::max(peak_memory_kb_, cgroup_peak_kb_);
-  if (const uint32_t tasks = spec.step_tasks(); tasks > 1) {
-    // The sum over a task's processes counts their shared pages several times.
-    const TaskPeak peak{tasks, std::min(peak_task_kb_, exit->peak_memory_kb)};
-    exit->peak_task_memory_kb = peak.estimate_kb(exit->peak_memory_kb);
-  }
+  peak_->add_remains(cgroup_peak_kb_);
+  exit->peak_memory_kb = peak_->of_job_kb();
+  exit->peak_task_memory_kb = peak_->of_largest_task_kb();
 }
 
 std::string Shepherd::encoded(const Status& records) const {
