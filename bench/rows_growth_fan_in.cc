@@ -44,8 +44,7 @@ absl::StatusOr<double> run_fan_in(Site& site, int others) {
   ASSIGN_OR_RETURN(const JobId last, site.write(held_job(0)));
   JobSpec dependent = sleep_job(1, 0);
   for (int i = 0; i < others - 1; ++i)
-    dependent.dependencies.push_back(
-        Dependency{DependencyKind::kAfterOk, array + i, 0, /*one_task=*/i == 0});
+    dependent.dependencies.push_back(Dependency{DependencyKind::kAfterOk, array + 1 + i});
   dependent.dependencies.push_back(Dependency{DependencyKind::kAfterOk, last});
 
   wait_idle(&site.cluster());

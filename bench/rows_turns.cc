@@ -96,9 +96,9 @@ absl::StatusOr<JobId> submit_divided_array(Site& site, uint32_t tasks) {
   spec.array = std::move(indices);
   ASSIGN_OR_RETURN(const JobId array, site.write(spec));
   std::vector<JobId> ids;
-  for (JobId id = array; id < array + tasks; id += 2) {
+  for (JobId id = array + 1; id <= array + tasks; id += 2) {
     ids.push_back(id);
-    if (ids.size() < kIdsPerControl && id + 2 < array + tasks) continue;
+    if (ids.size() < kIdsPerControl && id + 2 <= array + tasks) continue;
     RETURN_IF_ERROR(site.write(control_of(JobAction::kHold, std::exchange(ids, {}))).status());
   }
   return array;

@@ -156,7 +156,7 @@ TEST_F(HostileTest, AnArrayInManyPieces) {
     EXPECT_LE(outcome.cost.steps, kLongestPause);
   };
   const uint64_t array = submit(mallory_, 100'000);
-  for (uint64_t id = array; id < array + 100'000;) {
+  for (uint64_t id = array + 1; id <= array + 100'000;) {
     std::vector<uint64_t> every_second;
     for (; every_second.size() < 2000; id += 2) every_second.push_back(id);
     check(control_jobs(mallory_, wire::JobAction::KILL, every_second, false));

@@ -61,7 +61,7 @@ class HeldArray {
     constexpr size_t kIdsPerRequest = 250;
     std::vector<uint64_t> ids;
     for (uint32_t task = 0; task < tasks_; task += stride) {
-      ids.push_back(id_ + task);
+      ids.push_back(id_ + 1 + task);
       if (ids.size() < kIdsPerRequest && task + stride < tasks_) continue;
       ASSERT_GE(request(ids), 0);
       ids.clear();

@@ -93,7 +93,7 @@ TEST_F(CommandLine, WhatRunsComesFirstAnArrayIsOneRowAndAllFitsTheTerminal) {
   EXPECT_THAT(
       on_terminal("jobs").out,
       testing::MatchesRegex(
-          "ID [^\n]{1,78}\n1\\[\\] [^\n]{1,56}2 running, 498 pending\r\n501 [^\n]{1,77}\n"));
+          "ID [^\n]{1,78}\n1\\[\\] [^\n]{1,56}2 running, 498 pending\r\n502 [^\n]{1,77}\n"));
   const Finished top = on_terminal("top", "q");
   EXPECT_EQ(top.code, 0);
   EXPECT_THAT(top.out,
@@ -307,7 +307,7 @@ TEST_F(CommandLine, TheWaitingTasksOfAnArrayAreOneRow) {
   const Finished table = xce({"jobs", "1"});
   EXPECT_TRUE(absl::StrContains(table.out, "-99999]")) << table.out;
   const Finished one = xce({"job", "1[77777]"});
-  EXPECT_TRUE(absl::StrContains(one.out, "task 77777 of array 1 (job 77778)")) << one.out;
+  EXPECT_TRUE(absl::StrContains(one.out, "task 77777 of array 1 (job 77779)")) << one.out;
   EXPECT_EQ(xce({"kill", "1[77777]"}).code, 0);
   EXPECT_EQ(xce({"wait", "1[77777]"}).code, 143);
   EXPECT_TRUE(absl::StrContains(xce({"job", "1"}).out, "KILLED       1 (77777)"));

@@ -52,12 +52,12 @@ class History : public ClusterTest {
     spec.narray = indices.size();
     uint32_t count = 0;
     const int64_t id = client->submit(spec, &count);
-    ASSERT_EQ(id, int64_t{1} + arrays_ * kTasks);
+    ASSERT_EQ(id, int64_t{1} + arrays_ * (kTasks + 1));
     ASSERT_EQ(count, kTasks);
     ++arrays_;
     const auto array = static_cast<uint64_t>(id);
     std::vector<uint64_t> tasks;
-    for (uint64_t task = array; task < array + kTasks; task += 2) tasks.push_back(task);
+    for (uint64_t task = array + 1; task <= array + kTasks; task += 2) tasks.push_back(task);
     ASSERT_GE(xcecli_jobctrl(client->ctx(), tasks.data(), tasks.size(), XCE_JOBCTRL_KILL, 0, false),
               0);
     const int rc = xcecli_jobctrl(client->ctx(), &array, 1, XCE_JOBCTRL_KILL, 0, true);
@@ -140,7 +140,7 @@ class History : public ClusterTest {
   void expect_all(Client* client) {
     const auto ids = history(client, {});
     ASSERT_EQ(ids.size(), size_t{arrays_} * kTasks);
-    for (size_t i = 0; i < ids.size(); ++i) ASSERT_EQ(ids[i], i + 1);
+    for (size_t i = 0; i < ids.size(); ++i) ASSERT_EQ(ids[i], i + 2 + i / kTasks);
   }
   uint32_t arrays_ = 0;
 };
@@ -162,10 +162,10 @@ TEST_F(History, IsWholeWithFiltersAndOutlivesRestarts) {
     filter.descending = true;
     const auto ids = history(&client, filter);
     ASSERT_EQ(ids.size(), kTasks);
-    EXPECT_EQ(ids.front(), kTasks);
-    EXPECT_EQ(ids.back(), 1u);
+    EXPECT_EQ(ids.front(), kTasks + 1);
+    EXPECT_EQ(ids.back(), 2u);
     xce_job_page_t* page = nullptr;
-    ASSERT_EQ(xcecli_jobinfo(client.ctx(), 3, &page), 0);  // long ended
+    ASSERT_EQ(xcecli_jobinfo(client.ctx(), 4, &page), 0);  // long ended
     EXPECT_STREQ(page->jobs[0].spec.name, "array-0");
     EXPECT_STREQ(page->jobs[0].spec.args[0], "/bin/true");
     const int64_t ended = page->jobs[0].end_ms;
@@ -212,8 +212,8 @@ TEST_F(History, TheCommandLineFindsThem) {
   EXPECT_TRUE(absl::StrContains(out.err, "only the newest 2 jobs are shown")) << out.err;
   out = xce({"history", "1[0-2]", "--json"});
   EXPECT_EQ(out.code, 0) << out.err;
-  EXPECT_TRUE(absl::StrContains(out.out, "\"id\":3")) << out.out;
-  EXPECT_FALSE(absl::StrContains(out.out, "\"id\":4")) << out.out;
+  EXPECT_TRUE(absl::StrContains(out.out, "\"id\":4")) << out.out;
+  EXPECT_FALSE(absl::StrContains(out.out, "\"id\":5")) << out.out;
   out = xce({"history", "--until", "1h"});
   EXPECT_EQ(out.code, 0) << out.err;
   EXPECT_FALSE(absl::StrContains(out.out, "array-0")) << out.out;

@@ -277,10 +277,10 @@ int show(cli::Session& session, const Given& given, const Question& question) {
     if (question.date && !question.json) cli::print(date_line(facts->now_ms));
     return complain(kCall, jobs.status());
   }
-  if (!question.steps && !question.one_a_task) facts->array_heirs = find_array_heirs(*jobs, question.refs);
-  facts->has_unique_ids = !question.json;  // columns are sorted, so the heir may not come first
-  if (question.json && !question.steps)
+  if (question.json && !question.steps) {
+    facts->array_heirs = find_array_heirs(*jobs, question.refs);
     order_named_array(question.refs, *facts, /*last_first=*/true, &*jobs);
+  }
   std::vector<JobRow> rows;
   if (question.steps) {
     const auto records = read_steps(session, *jobs, false);

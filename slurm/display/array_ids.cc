@@ -36,9 +36,8 @@ JobId shown_id(const JobRow& row) {
   const Place place = place_of(row.job);
   if (place.array == 0 || row.facts == nullptr) return place.job;
   const auto heir = row.facts->array_heirs.find(place.array);
-  if (heir == row.facts->array_heirs.end()) return place.job;
-  if (place.job == heir->second) return place.array;
-  return place.job == place.array && row.facts->has_unique_ids ? heir->second : place.job;
+  const bool is_heir = heir != row.facts->array_heirs.end() && heir->second == place.job;
+  return is_heir ? place.array : place.job;
 }
 
 void order_named_array(const std::vector<StepRef>& refs, const Facts& facts, bool last_first,

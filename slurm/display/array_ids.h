@@ -3,7 +3,7 @@
 // record, or else the last unfinished one. A finished array is represented by its first task.
 //
 // In an array from before 0.8 the first task has that ID, so there is an heir only once that task has
-// ended. Where IDs must be unique (Facts::has_unique_ids), the first task gets the heir's. PURE.
+// ended. PURE.
 #ifndef XCE_SLURM_DISPLAY_ARRAY_IDS_H_
 #define XCE_SLURM_DISPLAY_ARRAY_IDS_H_
 

@@ -37,7 +37,6 @@ struct Facts {
   std::map<std::string, Reserved> reserved = {};  // by host; see read_reserved_hosts()
   bool expands_patterns = false;  // in the names of files
   std::map<JobId, JobId> array_heirs = {};  // by array; see array_ids.h
-  bool has_unique_ids = false;              // the same
 };
 
 // A job, or a step of one.

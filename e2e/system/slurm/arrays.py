@@ -257,7 +257,7 @@ def cancelling_filtered_ids(folder: pathlib.Path) -> None:
         ("scontrol update jobid={0}_[7-9] partition=short", "-j {0} -p short"),
         ("scontrol update jobid={0}_[7-9] account=tail", "-j {0} -A tail"),
         ("scontrol suspend {0}_1 {0}_2", "-j {0} -t PD,R"),
-        ("true", "-j $(({0} + 4)),$(({0} + 5))"),
+        ("true", "-j $(({0} + 5)),$(({0} + 6))"),
     ):
         array = submit(folder, "-J all -A lab -t 5 -o /dev/null -a 0-9%2 --wrap 'exec sleep 300'")
         cases.sh(f"scancel {array}_0", folder)
@@ -275,7 +275,7 @@ def changing_a_row_by_its_id(folder: pathlib.Path) -> None:
     """The numeric ID of a row is that of one task, so a change says that it omits the others."""
     array = submit(folder, "-o /dev/null -a 0-9%1 --wrap 'exec sleep 300'")
     eventually(folder, f"squeue -h -j {array} -t R -o %K", "0")
-    row, pending = int(array) + 1, f"squeue -h -j {array} -t PD"
+    row, pending = int(array) + 2, f"squeue -h -j {array} -t PD"
     expect(folder, f"{pending} -o %A", str(row))
     warning = f"warning: job {row} is only one task of array {array}, which has 8 more pending"
     update = f"scontrol update jobid={row} comment=x"
@@ -345,7 +345,7 @@ def archived_failures(folder: pathlib.Path) -> None:
     write = "xce submit --wait -- true >/dev/null 2>&1"  # each log entry archives only some jobs
     eventually(folder, f"{write}; {failed} --json 2>/dev/null | grep -c array_index", "0")
     expect_match(folder, "squeue -h -t all -n test -o %i:%T", f"^{array}_1:FAILED")
-    expect_match(folder, "xce jobs --name test --json", f'"id":{array},')
+    expect_match(folder, "xce jobs --name test --json", f'"id":{int(array) + 1},')
     expect_match(folder, "xce jobs --name early", "early .* COMPLETED")
     for form in ("", "--json"):
         expect_match(folder, f"{failed} {form} >/dev/null", "archived jobs are not listed")
