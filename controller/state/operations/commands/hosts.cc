@@ -9,6 +9,7 @@
 #include "controller/state/operations/commands/removed_workers.h"
 #include "controller/state/operations/jobs/attempts/drains.h"
 #include "controller/state/operations/jobs/attempts/epilogs.h"
+#include "controller/state/operations/jobs/attempts/failed_launches.h"
 #include "controller/state/operations/jobs/attempts/gpu_faults.h"
 #include "controller/state/operations/jobs/attempts/late_results.h"
 #include "controller/state/operations/jobs/attempts/lost_hosts.h"
@@ -191,7 +192,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   locate_host(context, *host);
   if (!host->attrs.has_epilog) give_up_epilogs(context, *host);
   // A new worker process does not know which failed launches to check for a repair.
-  if (host->instance != join.instance) forget_failed_launches(*host);
+  if (host->instance != join.instance) forgive_failed_launches(context, *host);
   host->instance = join.instance;
   host->joined_term = join.term;
   drain_if_removed(context, *host);
@@ -239,6 +240,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
       Result result = check_instance_resume(context, *host);
       if (result.status != 0) return result;
       result.message = drop_reboot(context, *host);
+      forgive_failed_launches(context, *host);
       undrain(context, *host);
       if (!host->attrs.fault.empty() && context.tables.follows(rule::kSitePrograms))
         result.message = code::kHostStaysOutOfService(control.name, host->attrs.fault);

@@ -12,7 +12,6 @@
 #include "controller/state/operations/jobs/attempts/drains.h"
 #include "controller/state/operations/jobs/attempts/epilogs.h"
 #include "controller/state/operations/jobs/attempts/failed_launches.h"
-#include "controller/state/operations/jobs/attempts/failing_hosts.h"
 #include "controller/state/operations/jobs/steps/failed_tasks.h"
 #include "controller/state/operations/jobs/attempts/gpu_faults.h"
 #include "controller/state/operations/jobs/attempts/gpu_usage.h"
@@ -303,7 +302,7 @@ void apply_site_event(ApplyContext& context, Host& host, const Report& report) {
   if (report.site_event == SiteEvent::kGpuUsage)
     return add_gpu_usage(context, host.attrs.name, report);
   if (report.site_event == SiteEvent::kLaunchesRepaired)
-    return clear_launch_evidence(context, host);
+    return forgive_failed_launches(context, host);
   if (report.site_event == SiteEvent::kNone || !context.tables.follows(rule::kSitePrograms)) return;
   if (report.site_event == SiteEvent::kEpilogEnded)
     end_epilog(context, host, report.site_job, report.attempt);

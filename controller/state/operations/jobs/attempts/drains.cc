@@ -74,14 +74,7 @@ void drain_for_user(ApplyContext& context, Host& host, const CodedText& reason,
 void undrain(ApplyContext& context, Host& host) {
   host.drained = false;
   host.losses.clear();
-  forget_failed_launches(host);
   settle_host(context, host);
-}
-
-void forget_failed_launches(Host& host) {
-  host.last_launch_failed = false;
-  host.launch_evidence.clear();
-  host.launch_drain_end_ms = 0;
 }
 
 void settle_host(ApplyContext& context, Host& host) {

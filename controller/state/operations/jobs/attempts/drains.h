@@ -15,8 +15,6 @@ void drain_automatically(ApplyContext& context, Host& host, const CodedText& rea
 void drain_for_user(ApplyContext& context, Host& host, const CodedText& reason,
                     const std::string& user, uint32_t uid);
 void undrain(ApplyContext& context, Host& host);
-// Resets the fields of failing_hosts.h. Call settle_host() afterwards.
-void forget_failed_launches(Host& host);
 
 // Derives the host's state and drain reason, and touches it. The reason is that of its drain, its
 // planned reboot, its worker's fault or its failed launches, in this order.

@@ -116,4 +116,27 @@ void note_launch(ApplyContext& context, Job& job) {
   edit_attempts(job, [](AttemptLog& log) { log.failed_launches.clear(); });
 }
 
+void forgive_failed_launches(ApplyContext& context, Host& host) {
+  clear_launch_evidence(context, host);
+  JobTable& jobs = context.tables.jobs;
+  const auto is_here = [&host](const FailedLaunch& each) { return each.host == host.attrs.name; };
+  std::vector<JobId> avoiding;
+  for (const auto& [due_ms, id] : jobs.by_latest_start()) {
+    context.count_progress();
+    const std::vector<FailedLaunch>& failures = jobs.find(id)->attempts->failed_launches;
+    if (std::any_of(failures.begin(), failures.end(), is_here)) avoiding.push_back(id);
+  }
+  for (const JobId id : avoiding) {
+    Job& job = jobs.at(id);
+    std::vector<FailedLaunch> others = job.attempts->failed_launches;
+    others.erase(std::remove_if(others.begin(), others.end(), is_here), others.end());
+    edit_attempts(job, [&others](AttemptLog& log) { log.failed_launches = others; });
+    const int64_t until_ms = job.attempts->avoided->until_ms;
+    jobs.set_avoided(job, others.empty() || until_ms == 0
+                              ? AvoidedHosts()
+                              : AvoidedHosts{fold(hosts_that_failed(others)), until_ms});
+    context.touch(job);
+  }
+}
+
 }  // namespace xce::state

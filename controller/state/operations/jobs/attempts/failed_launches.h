@@ -21,6 +21,10 @@ bool try_another_host(ApplyContext& context, Job& job, CodedText* reason);
 // The job has started, which is evidence against the hosts on which it could not.
 void note_launch(ApplyContext& context, Job& job);
 
+// The host may have been repaired. Ends its drain, and lets waiting jobs that failed there try it
+// again.
+void forgive_failed_launches(ApplyContext& context, Host& host);
+
 }  // namespace xce::state
 
 #endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPTS_FAILED_LAUNCHES_H_

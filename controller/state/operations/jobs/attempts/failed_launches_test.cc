@@ -125,12 +125,15 @@ TEST_F(FailedLaunches, AStartOnTheHostRefutesTheEvidence) {
 }
 
 TEST_F(FailedLaunches, AHostReturnsAfterARepairAResumeOrSomeTime) {
+  const JobId waiting = submit();
+  fail_on(waiting, "n1");
   drain_n1();
   Report repaired = c.report("n1", NotifyKind::kChkpt, 0);
   repaired.site_event = SiteEvent::kLaunchesRepaired;
   c.notify("n1", {repaired});
   EXPECT_EQ(c.host("n1").state, HostState::kUp);
   EXPECT_EQ(c.host("n1").drain_reason, "");
+  EXPECT_TRUE(c.job(waiting).attempts->avoided.empty());
   drain_n1();
   c.run(root(), HostControl{HostAction::kResume, "n1", ""});
   EXPECT_EQ(c.host("n1").state, HostState::kUp);

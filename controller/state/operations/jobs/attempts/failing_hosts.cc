@@ -56,7 +56,9 @@ void add_launch_evidence(ApplyContext& context, Host& host, LaunchEvidence evide
 
 void clear_launch_evidence(ApplyContext& context, Host& host) {
   if (!host.last_launch_failed) return;
-  forget_failed_launches(host);
+  host.last_launch_failed = false;
+  host.launch_evidence.clear();
+  host.launch_drain_end_ms = 0;
   settle_host(context, host);
 }
 

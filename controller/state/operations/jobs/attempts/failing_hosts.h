@@ -17,7 +17,7 @@ namespace xce::state {
 inline constexpr int64_t kLaunchDrainMs = int64_t{10} * 60 * 1000;
 
 void add_launch_evidence(ApplyContext& context, Host& host, LaunchEvidence evidence);
-// A job has started on the host, or its worker has reported a repair or was restarted.
+// A job has started on the host, or may start there again.
 void clear_launch_evidence(ApplyContext& context, Host& host);
 // Call at each tick.
 void end_launch_drains(ApplyContext& context);
