@@ -154,8 +154,8 @@ bool SupervisorLoop::has_processes() const {
   const absl::MutexLock lock(&mutex_);
   return std::any_of(keys.begin(), keys.end(), [this](Key key) {
     const LocalJob* const local = supervision_.lifecycle().find(key);
-    return local == nullptr ||
-           (local->phase != Phase::kElsewhere && !supervision_.is_deferred(key));
+    return local == nullptr || (local->phase != Phase::kElsewhere &&
+                                !supervision_.is_deferred(key) && !supervision_.is_paused(*local));
   });
 }
 

@@ -64,7 +64,7 @@ class SupervisorLoop : private Supervision::Daemon {
   // jobs that have been posted but not yet handled.
   std::vector<Key> alive() const;
   // Whether one of them has processes on this host, or may get some. Only the controllers can start
-  // or end the others.
+  // or end the others, including those that are paused for their lease.
   bool has_processes() const;
   // For Join::results: the oldest unconfirmed reports of how scripts ended, up to 256 KiB.
   std::vector<Report> results() const;

@@ -155,6 +155,7 @@ void Lifecycle::observe_known(Key key, LocalJob* local, const Job& job, Actions*
 void Lifecycle::take_in(const Job& job, LocalJob* local) {
   if (job.attempts->lease_ms != 0 || job.attempts->unconfirmed)
     urgent_.insert({job.id, job.attempt});
+  local->leased = job.spec.requeue;
   local->cause = job.attempts->stop;
   // At a time limit, the controllers stop the steps only after the script, so srun must pass the
   // SIGTERM on. See stop_steps_with_script().
@@ -399,6 +400,7 @@ void Lifecycle::on(const Found& event, int64_t now_ms, Actions* out) {
   local.stdout_file = event.stdout_file;
   local.stderr_file = event.stderr_file;
   local.part_of = event.part_of;
+  local.leased = event.leased;
   local.output_start = event.output_start;
   local.cluster_id = event.cluster_id;
   if (event.phase == Phase::kSuspended) local.ordered = local.wanted = Desired::kSuspend;

@@ -72,6 +72,7 @@ struct Found {  // at start: what lies on this host's disk of a job launched bef
   OutputStart output_start = {};
   uint64_t cluster_id = 0;  // under which it was launched; 0: not known
   int64_t started_ms = 0;   // as its shepherd recorded it; 0: not known
+  bool leased = false;
 };
 struct Started {
   Key key;
@@ -187,6 +188,7 @@ struct LocalJob {
   Phase phase = Phase::kLaunching;
   Key part_of{};  // of a step: its job, with which it ends; else job 0
   bool start_reported = false;
+  bool leased = false;
   bool orphan = false;             // to be killed whatever the controller says later
   Desired wanted = Desired::kRun;  // by the controller, newest word
   uint32_t wanted_signal = 0;

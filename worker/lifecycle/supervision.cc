@@ -639,6 +639,7 @@ void Supervision::adopt(Key key, const Journal::LaunchState* launch) {
         absl::StrCat(spec.status().message(), "; job ", key.job,
                      " was recovered from its status file, but its CPU binding is unknown"));
   if (spec.ok()) found.cluster_id = spec->cluster_id;
+  found.leased = spec.ok() && spec->leased();
   if (launch != nullptr) {
     found.start_reported = launch->start_reported;
     found.suspend_reported = launch->suspend_reported;

@@ -67,7 +67,7 @@ class Supervision {
   class Daemon {
    public:
     virtual ~Daemon() = default;
-    // Runs `change` while no other thread calls lifecycle(), alive(), is_deferred() or preview().
+    // Runs `change` while no other thread calls lifecycle(), alive(), preview() or an is_ function.
     virtual void exclusively(absl::FunctionRef<void()> change) = 0;
     // Whether the next input is ContactLost.
     virtual bool has_lost_contact() const = 0;
@@ -111,6 +111,10 @@ class Supervision {
   std::vector<Key> alive() const;
   // Whether its launch waits, perhaps for a join or a lease. It has no shepherd yet.
   bool is_deferred(Key key) const { return deferred_keys_.count(key) != 0; }
+  // Whether the attempt waits for the host's lease to be renewed.
+  bool is_paused(const LocalJob& job) const {
+    return job.leased && clocks_->boot_ms() >= leases_.lease().until_ms;
+  }
 
  private:
   struct Track {           // what has been seen of an attempt's shepherd
