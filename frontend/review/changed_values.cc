@@ -70,6 +70,9 @@ struct FieldText {
   std::string operator()(const Association* of) const {
     return of->parent_shares ? "parent" : absl::StrCat(of->shares == 0 ? 1 : of->shares);
   }
+  std::string operator()(const Queue* of) const {
+    return of->requeue ? "yes" : of->no_requeue ? "no" : "";
+  }
   template <typename Value>
   std::string operator()(const Rare<Value>* value) const {
     return (*this)(&value->get());

@@ -48,11 +48,23 @@ std::string comment_line(Queue queue, bool job_requeue) {
   if (queue.allow_sub_accounts == queue.allowed_accounts.empty())  // not what the import assumes
     line += saved_setting("AllowSubAccounts", saved_flag(queue.allow_sub_accounts));
   for (const RecordSetting& setting : settings_of(&queue))
-    if (*setting.saved_key != '\0' && setting.type != SettingType::kYesNo)
+    if (*setting.saved_key != '\0' && setting.type != SettingType::kYesNo &&
+        setting.type != SettingType::kRequeue)
       line += saved_setting(setting.saved_key, saved_count(*setting.value<uint32_t>()));
-  if (queue.requeue != job_requeue) line += saved_setting("Requeue", saved_flag(queue.requeue));
+  if (!queue.requeue && !queue.no_requeue)
+    line += saved_setting("Requeue", "DEFAULT");
+  else if (queue.requeue != job_requeue)
+    line += saved_setting("Requeue", saved_flag(queue.requeue));
   if (queue.kill_on_bad_exit) line += saved_setting("KillOnBadExit", saved_flag(true));
   return line + "\n";
+}
+
+bool read_requeue(const std::string& text, Queue* to) {
+  to->requeue = to->no_requeue = false;
+  if (same_word(text, "DEFAULT")) return true;
+  if (!absl::SimpleAtob(text, &to->requeue)) return false;
+  to->no_requeue = !to->requeue;
+  return true;
 }
 
 std::string partition_line(const Queue& queue) {
@@ -91,7 +103,8 @@ absl::Status take_saved_setting(const Setting& setting, Queue* to) {
   }
   for (const RecordSetting& known : settings_of(to)) {
     if (*known.saved_key == '\0' || !same_word(setting.key, known.saved_key)) continue;
-    if (known.type == SettingType::kYesNo
+    if (known.type == SettingType::kRequeue ? read_requeue(setting.value, to)
+        : known.type == SettingType::kYesNo
             ? absl::SimpleAtob(setting.value, known.value<bool>())
             : absl::SimpleAtoi(setting.value, known.value<uint32_t>()))
       return absl::OkStatus();

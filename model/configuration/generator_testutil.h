@@ -132,6 +132,7 @@ class ConfigGenerator {
     auto made = filled<Queue>();
     made.name = name;
     if (made.max_time_s != 0) made.default_time_s %= made.max_time_s;
+    made.no_requeue = made.no_requeue && !made.requeue;
     made.grace_s %= 600;
     made.preempt_notice_s %= 600;
     if (made.max_memory_per_cpu_mb != 0)

@@ -228,7 +228,9 @@ QueueControl read_queue_control(const JsonRequest& from) {
   in.read_member({"name"}, &control.queue.name);
   const bool settings =
       control.action == QueueAction::kCreate || control.action == QueueAction::kUpdate;
-  const uint64_t mask = settings ? read_changes(kQueueChanges, from, &in, &control.queue) : 0;
+  uint64_t mask = settings ? read_changes(kQueueChanges, from, &in, &control.queue) : 0;
+  if (settings && read_changes({"no_requeue"}, from, &in, &control.queue) != 0)
+    mask |= bit_of(QueueChange::requeue);
   in.finish();
   if (control.queue.name.empty()) throw BadRequest(code::kQueueNameMissing());
   check_names("allowed_users", control.queue.allowed_users);

@@ -16,7 +16,8 @@ SettingSyntax syntax_of(SettingType type) {
     case Type::kName: return {"NAME", "", "none", "string", ""};
     case Type::kBillingWeights: return {"LIST", "", "none", "string", ""};
     case Type::kAllowedNames:
-      return {"LIST", "", "all", "list", R"(; empty: all, for which a request about a queue says "all")"};
+      return {"LIST", "", "all", "list",
+              R"(; empty: all, for which a request about a queue says "all")"};
     case Type::kOptionalNames: return {"LIST", "", "none", "list", ""};
     case Type::kHostPattern:
       return {"LIST", "n[1-64]", "all", "hosts", R"(; empty, or "all" in a request: all hosts)"};
@@ -24,6 +25,7 @@ SettingSyntax syntax_of(SettingType type) {
     case Type::kHostList: return {"LIST", "n[1-4],m1", "", "hosts", ""};
     case Type::kYesNo:
     case Type::kOnByDefault: return {"yes|no", "", "", "boolean", ""};
+    case Type::kRequeue: return {"yes|no", "", "default", "boolean", ""};
     case Type::kSwitch:
     case Type::kMark: return {"", "", "", "boolean", ""};
     case Type::kInteger:

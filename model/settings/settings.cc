@@ -111,6 +111,8 @@ void add_setting_types(std::map<std::string_view, SettingType>* types) {
 }  // namespace
 
 RecordSettings settings_of(Queue* record) {
+  SettingRow requeue = XCE_QUEUE("requeue", requeue, kRequeue).saved("Requeue");
+  requeue.field = record;
   return {
       XCE_QUEUE("default", is_default, kMark).slurm("Default"),
       XCE_ROW(Queue, "open", open, kOnByDefault).set_by("xce queue close"),
@@ -146,8 +148,7 @@ RecordSettings settings_of(Queue* record) {
       XCE_QUEUE("min_run_time", min_run_s, kDuration)
           .slurm("PreemptExemptTime")
           .saved("MinRunSeconds"),
-      XCE_QUEUE("requeue", requeue, kYesNo).saved("Requeue"),
-      XCE_QUEUE("grace", grace_s, kDuration).saved("GraceSeconds"),
+      requeue, XCE_QUEUE("grace", grace_s, kDuration).saved("GraceSeconds"),
       XCE_QUEUE("preempt_notice", preempt_notice_s, kDuration).slurm("GraceTime"),
       XCE_QUEUE("idle_gpu_warn", idle_gpu_warn_s, kDuration)
           .slurm("IdleGpuWarnTime")

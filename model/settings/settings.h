@@ -28,6 +28,7 @@ enum class SettingType : uint8_t {
   kSwitch,       // --NAME and --no-NAME
   kMark,         // of one record among several, so a command can only set it
   kOnByDefault,  // a flag that is true unless it is given
+  kRequeue,      // yes, no, or each front end's default
   kInteger,
   kCount,
   kOptionalCount,
@@ -61,11 +62,11 @@ enum class SettingScope : uint8_t { kAll, kAccounts, kUsers };
 
 // One setting of one record, which must outlive this object.
 struct RecordSetting {
-  // kShares sets two members, so its field is the whole Association.
-  using Field =
-      std::variant<bool*, int32_t*, uint32_t*, int64_t*, uint64_t*, std::string*,
-                   std::vector<std::string>*, Repetition*, std::vector<Gres>*,
-                   std::vector<TimeBudget>*, std::vector<QueueQuota>*, QuotaLimit, Association*>;
+  // kShares and kRequeue set two members, so their field is the whole record.
+  using Field = std::variant<bool*, int32_t*, uint32_t*, int64_t*, uint64_t*, std::string*,
+                             std::vector<std::string>*, Repetition*, std::vector<Gres>*,
+                             std::vector<TimeBudget>*, std::vector<QueueQuota>*, QuotaLimit,
+                             Association*, Queue*>;
 
   const char* key;  // in the file of `xce config`
   SettingType type;

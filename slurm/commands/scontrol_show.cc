@@ -319,7 +319,7 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session,
   kinds.insert("gpu");
   line("GresTypes", absl::StrJoin(kinds, ","));
   line("InactiveLimit", "0 sec");
-  line("JobRequeue", common_value(queues, &Queue::requeue) ? "1" : "0");
+  line("JobRequeue", common_value(queues, &Queue::no_requeue) ? "0" : "1");
   line("KillOnBadExit", common_value(queues, &Queue::kill_on_bad_exit) ? "1" : "0");
   const uint32_t grace_s = common_value(queues, &Queue::grace_s);
   line("KillWait", absl::StrCat(grace_s == 0 ? kDefaultGraceS : grace_s, " sec"));
@@ -391,7 +391,7 @@ absl::StatusOr<std::string> config_file(cli::Session& session, const Facts& fact
   ASSIGN_OR_RETURN(const Cluster cluster, read_cluster(session));
   ASSIGN_OR_RETURN(const ConfigLines lines, read_config(session, cluster, cluster.queues));
   std::string text = "# A description of the cluster. XCE's daemons do not read this file.\n";
-  const bool requeue = common_value(cluster.queues, &Queue::requeue);
+  const bool requeue = !common_value(cluster.queues, &Queue::no_requeue);
   for (const auto& [name, value] : lines) {
     const std::string plain = value.substr(0, value.find_first_of(" ("));  // "5 sec", "root(0)"
     if (name == "SLURM_VERSION") continue;

@@ -145,7 +145,7 @@ constexpr Field<JobRow> kFields[] = {
     {"exit_code", 0, "EXIT_CODE", 0, TEXT(exit_text(job))},
     {"DerivedEC", 0, "DERIVED_EC", 0, derived_exit_text},
     {"RestartCnt", 0, "RESTART_COUNT", 0, TEXT(absl::StrCat(restarts_of(job)))},
-    {"Requeue", 0, "REQUEUE", 0, TEXT(job.spec.options->never_again ? "0" : "1")},
+    {"Requeue", 0, "REQUEUE", 0, TEXT(job.spec.requeue && !job.spec.options->never_again ? "1" : "0")},
     {"BatchFlag", 0, "BATCH_FLAG", 0, TEXT(job.spec.options->launch == Launch::kHold ? "0" : "1")},
     // when
     {"SubmitTime", 'V', "SUBMIT_TIME", 0, TEXT(time_text(facts, job.submit_ms, "N/A"))},

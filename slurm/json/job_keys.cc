@@ -284,7 +284,7 @@ const Table<JobRow>& job_table() {
           {"priority", AS_OPTIONAL(priority_of(row.job))},
           {"nice", AS_INTEGER(std::max<int64_t>(-int64_t{row.job.spec.priority}, 0))},
           {"dependency", AS_TEXT(dependency_text(row.job))},
-          {"requeue", AS_BOOLEAN(!row.job.spec.options->never_again)},
+          {"requeue", AS_BOOLEAN(row.job.spec.requeue && !row.job.spec.options->never_again)},
           {"restart_cnt", AS_INTEGER(restarts_of(row.job))},
           {"exit_code", AS_OBJECT(exit_table, exit_of(row.job))},
           {"derived_exit_code", AS_OBJECT(exit_table, Exit{row.worst_step, row.worst_signal})},

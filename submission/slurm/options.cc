@@ -256,7 +256,7 @@ constexpr Row kTimeRows[] = {
       "submit a job array, e.g. 0-99, or 0-99%4 to run 4 tasks at a time"}},
     {kBatch,
      {"requeue", 0, kMay, kHonoured, "REQUEUE",
-      "restart the job if it loses a host; use --requeue=expedite to restart within seconds"}},
+      "restart the job if it loses a host (default); --requeue=expedite: within seconds"}},
     {kBatch, {"no-requeue", 0, kNo, kHonoured, "NO_REQUEUE", "never restart the job"}},
     {kBatch | kAlloc,
      {"no-kill", 'k', kMay, kHonoured, "NO_KILL",

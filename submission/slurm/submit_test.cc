@@ -43,7 +43,7 @@ TEST_F(Submit, WithoutOptionsAJobHasOneProcessorHereAndIsCalledLikeItsScript) {
   EXPECT_EQ(job.options->tasks, 0u);
   EXPECT_EQ(job.options->command, "/home/ann/work/job.sh");
   EXPECT_TRUE(job.options->must_fit);
-  EXPECT_FALSE(job.requeue) << "that would be a lease";
+  EXPECT_FALSE(job.requeue) << "its queue decides";
   EXPECT_EQ(job.options->dead_dependency, DeadDependency::kWait);
 }
 

@@ -141,6 +141,7 @@ std::string sheet_of(const Queue& queue) {
   if (queue.min_run_s != 0) sheet.line("Minimum run time", time_words(queue.min_run_s));
   if (queue.exclusive) sheet.line("Exclusive", "each job gets whole hosts");
   if (queue.requeue) sheet.line("Requeue", "by default, when a host is lost");
+  if (queue.no_requeue) sheet.line("Requeue", "only with --requeue, also for sbatch");
   if (queue.grace_s != 0) sheet.line("Grace period", time_words(queue.grace_s));
   if (queue.preempt_notice_s != 0)
     sheet.line("Notice of preemption", time_words(queue.preempt_notice_s));

@@ -199,6 +199,16 @@ ConfigValue flag_value(bool* field, bool by_default) {
           }};
 }
 
+ConfigValue requeue_value(Queue* queue) {
+  return {[queue] { return queue->requeue      ? "true"
+                           : queue->no_requeue ? "false"
+                                               : ""; },
+          [queue](const toml::node& node) {
+            flag_value(&queue->requeue, false).read(node);
+            queue->no_requeue = !queue->requeue;
+          }};
+}
+
 ConfigValue priority_value(int32_t* field) {
   return {[field] { return *field == 0 ? "" : absl::StrCat(*field); },
           [field](const toml::node& node) {
@@ -444,7 +454,8 @@ ConfigValue allowed_names_value(std::vector<std::string>* field) {
   return {names_value(field).write, [field](const toml::node& node) {
             *field = read_names(node);
             if (field->empty())
-              throw TomlError(node, "the list is empty; add a name, or remove the key to allow all");
+              throw TomlError(node,
+                              "the list is empty; add a name, or remove the key to allow all");
           }};
 }
 
@@ -490,6 +501,7 @@ ConfigValue setting_value(const RecordSetting& setting) {
     case Type::kSwitch:
     case Type::kMark: return flag_value(setting.value<bool>(), false);
     case Type::kOnByDefault: return flag_value(setting.value<bool>(), true);
+    case Type::kRequeue: return requeue_value(setting.value<Queue>());
     case Type::kInteger: return priority_value(setting.value<int32_t>());
     case Type::kCount:
     case Type::kOptionalCount:

@@ -27,6 +27,8 @@ Queue imported_over(Queue queue, const std::string& text) {
   if (changes_of(control) & bit_of(QueueChange::member)) queue.member = control.queue.member;
     XCE_QUEUE_CHANGES(XCE_TAKE)
 #undef XCE_TAKE
+    if (changes_of(control) & bit_of(QueueChange::requeue))
+      queue.no_requeue = control.queue.no_requeue;
   }
   return queue;
 }

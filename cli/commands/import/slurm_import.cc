@@ -297,6 +297,7 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
   power_.take_partition(name, queue.queue.hosts);
   if (from_slurm) apply_cluster_rules(settings, &queue);
   queue.queue.requeue = requeue_;
+  queue.queue.no_requeue = names_requeue_ && !requeue_;
   if (names_requeue_) queue.mask |= bit_of(QueueChange::requeue);
   if (!from_slurm) closed = complete_saved_queue(saved->second, &queue) || closed;
   if (!closed) return;

@@ -44,6 +44,7 @@ struct ClearField {
     of->shares = 0;
     of->parent_shares = true;
   }
+  void operator()(Queue* of) const { of->requeue = of->no_requeue = false; }
 };
 
 bool is_reset_word(SettingType type, const std::string& text) {
@@ -61,9 +62,9 @@ template <typename Number>
 absl::StatusOr<Number> above_zero(const RecordSetting& setting, absl::StatusOr<Number> limit) {
   if (!limit.ok() || *limit != 0) return limit;
   const bool can_be_zero = std::holds_alternative<QuotaLimit>(setting.field);
-  return absl::InvalidArgumentError(
-      absl::StrCat("0 could mean nothing or no limit; write ",
-                   can_be_zero ? "'zero' to allow nothing, or " : "", "'unlimited'"));
+  return absl::InvalidArgumentError(absl::StrCat("0 could mean nothing or no limit; write ",
+                                                 can_be_zero ? "'zero' to allow nothing, or " : "",
+                                                 "'unlimited'"));
 }
 
 absl::Status read_quota(const RecordSetting& setting, const std::string& text) {
@@ -236,6 +237,12 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
     case Type::kSwitch:
     case Type::kMark:
     case Type::kOnByDefault: return store(parse_yes_no(text), setting.value<bool>());
+    case Type::kRequeue: {
+      Queue* const queue = setting.value<Queue>();
+      RETURN_IF_ERROR(store(parse_yes_no(text), &queue->requeue));
+      queue->no_requeue = !queue->requeue;
+      return absl::OkStatus();
+    }
     case Type::kInteger:
       return store(parse_number(text, INT32_MIN, INT32_MAX), setting.value<int32_t>());
     case Type::kCount:

@@ -36,6 +36,7 @@ Spellings sample_of(SettingType type) {
     case Type::kOptionalNames:
     case Type::kHostList: return {"a,b", R"(["a", "b"])", R"(["a", "b"])"};
     case Type::kYesNo:
+    case Type::kRequeue:
     case Type::kSwitch:
     case Type::kMark: return {"yes", "true", "true"};
     case Type::kTimeLimit:
@@ -117,6 +118,7 @@ TYPED_TEST(SettingsTest, EveryFieldThatIsASettingHasARow) {
     members.insert(*setting.quota_member != '\0' ? setting.quota_member
                                                  : member.substr(member.find('.') + 1));
   }
+  if (members.count("requeue") != 0) members.insert("no_requeue");
   each_field(this->record_, [&members](const char* name, const auto& /*field*/) {
     EXPECT_EQ(members.count(name) != 0, is_setting(name)) << name;
   });
@@ -150,7 +152,8 @@ TYPED_TEST(SettingsTest, UnlimitedRemovesEveryLimit) {
 TYPED_TEST(SettingsTest, AnOptionRefusesAnEmptyValueAndALimitOf0) {
   for (const RecordSetting& setting : this->settings_) {
     for (const char* const empty : {"", ",", " "})
-      EXPECT_EQ(read_option(setting, empty).ok(), setting.type == SettingType::kText) << setting.key;
+      EXPECT_EQ(read_option(setting, empty).ok(), setting.type == SettingType::kText)
+          << setting.key;
     if (!is_limit(setting.type)) continue;
     for (const char* const zero : {"0", "00", "0s", "0:00", "0G"})
       EXPECT_FALSE(read_option(setting, zero).ok()) << setting.key << " " << zero;
@@ -163,8 +166,22 @@ TEST(Settings, AFileRefusesValuesThatWouldLiftAQueuesRestriction) {
     const char* value = nullptr;
     if (key.name == "allow_users" || key.name == "hosts") value = "key = []";
     if (key.name == "max_time") value = "key = '0s'";
-    if (value != nullptr) EXPECT_ANY_THROW(key.value.read(*parse_toml(value).get("key"))) << key.name;
+    if (value != nullptr)
+      EXPECT_ANY_THROW(key.value.read(*parse_toml(value).get("key"))) << key.name;
   }
+}
+
+TEST(Settings, RequeueHasThreeValues) {
+  Queue queue;
+  const auto exported_after = [&queue](const char* text) {
+    EXPECT_TRUE(apply_options({{"--requeue", text}}, settings_of(&queue)).ok());
+    for (const ConfigKey& key : keys_of(&queue))
+      if (key.name == "requeue") return key.value.write();
+    return std::string("missing");
+  };
+  EXPECT_EQ(exported_after("no"), "false");
+  EXPECT_EQ(exported_after("default"), "");
+  EXPECT_EQ(exported_after("yes"), "true");
 }
 
 TEST(Settings, EveryLimitOfAQuotaAndEveryBitOfAMaskHasARow) {

@@ -137,7 +137,7 @@ class LostHostTest(SiteTest):
         self.assertRegex(shown, r"Time lost .*% of the time since the first start was useful work")
 
     def test_no_job_stays_running(self) -> None:
-        plain = self.start_on("n1 n3", "", BEAT)
+        plain = self.start_on("n1 n3", "--no-requeue", BEAT)
         survivor = self.start_on("n1 n3", "--no-kill", "until [ -e end ]; do sleep .1; done")
         cancelled = self.start_on("n3 n4", "", "sleep 1000")
         limited = self.submit("--hosts n3 --time 8", "sleep 1000")
@@ -156,7 +156,8 @@ class LostHostTest(SiteTest):
         self.reaches(survivor, "COMPLETED")
 
     def test_returning_host_kills_remains_before_it_takes_work(self) -> None:
-        old = self.start_on("n3", "", "trap '' TERM; echo $$ > pid; while :; do sleep .1; done")
+        script = "trap '' TERM; echo $$ > pid; while :; do sleep .1; done"
+        old = self.start_on("n3", "--no-requeue", script)
         wait_for("the job's pid", lambda: text_of("pid"))
         self.faults.unplug("n3")
         self.reaches(old, "LOST")
@@ -176,8 +177,6 @@ class LostHostTest(SiteTest):
         self.reaches(waits, "COMPLETED")
 
     def test_proof_of_death_ends_the_wait(self) -> None:
-        run("xce", "queue", "modify", "normal", "--requeue", "yes")
-        self.addCleanup(run, "xce", "queue", "modify", "normal", "--requeue", "no")
         by_default = self.start_on("n1 n3", "", BEAT)
         forbidden = self.start_on("n1 n3", "--no-requeue", "sleep 1000")
         self.faults.power_off("n3")

@@ -55,17 +55,17 @@ class VerdictCase(SiteTest):
 
 
 class StoppedStepTest(VerdictCase):
-    def test_an_expired_lease_restarts_the_job(self) -> None:
-        job_id = self.start("--requeue --open-mode=append", f"{SRUN} sh task")
+    def test_an_expired_lease_pauses_the_step_until_the_job_restarts(self) -> None:
+        job_id = self.start("--open-mode=append", f"{SRUN} sh task")
         self.faults.pause_worker("n2")
-        self.prints(job_id, "saved\n")
-        self.prints(job_id, "returned 143")
+        self.host_is("n2", "GONE")
         self.faults.repair()
         self.restarts(job_id, "host_lost")
         self.assertEqual(job(job_id)["attempts"][0]["lost_host"], "n2")
+        self.assertNotIn("saved", output(job_id))
 
     def test_a_shutdown_loses_the_job_before_the_controllers_know(self) -> None:
-        job_id = self.start("", f"{SRUN} -K sh task")
+        job_id = self.start("--no-requeue", f"{SRUN} -K sh task")
         self.faults.pause_worker("n2")
         send(pid_in("step_shepherd"), signal.SIGTERM)
         self.prints(job_id, "returned 143")
@@ -73,7 +73,7 @@ class StoppedStepTest(VerdictCase):
         self.reaches(job_id, "LOST")
 
     def test_srun_returns_only_after_the_verdict(self) -> None:
-        job_id = self.start("", f"{SRUN} sh task")
+        job_id = self.start("--no-requeue", f"{SRUN} sh task")
         shepherd = self.freeze_script_shepherd()
         self.faults.pause_worker("n2")
         send(pid_in("step_shepherd"), signal.SIGTERM)
@@ -86,7 +86,7 @@ class StoppedStepTest(VerdictCase):
         self.reaches(job_id, "LOST")
 
     def test_a_shutdown_that_ends_the_task_before_its_shepherd_acts(self) -> None:
-        job_id = self.start("", f"{SRUN} sh task")
+        job_id = self.start("--no-requeue", f"{SRUN} sh task")
         shepherd = pid_in("step_shepherd")
         self.addCleanup(send, shepherd, signal.SIGCONT)
         send(shepherd, signal.SIGSTOP)
@@ -101,7 +101,7 @@ class StoppedStepTest(VerdictCase):
 
     def test_a_script_that_a_shutdown_has_signalled_does_not_complete(self) -> None:
         script = "trap 'exit 0' TERM; echo $$ > script; echo up; sleep 1000 & wait"
-        job_id = self.start("", script)
+        job_id = self.start("--no-requeue", script)
         shepherd = self.freeze_script_shepherd()
         send([*shepherd, *pid_in("script")], signal.SIGTERM)
         await_exit("script")
@@ -151,7 +151,7 @@ class StoppedStepTest(VerdictCase):
 
     def test_a_lost_command_without_tasks_waits_for_the_verdict(self) -> None:
         command = "xce run --job $XCE_JOB_ID --host n2 -- sh -c 'echo $PPID > lost; sleep 1000'"
-        job_id = self.start("", f"echo up; {command}")
+        job_id = self.start("--no-requeue", f"echo up; {command}")
         step_shepherd = pid_in("lost")
         shepherd = self.freeze_script_shepherd()
         send(step_shepherd, signal.SIGTERM)

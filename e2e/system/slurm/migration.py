@@ -100,7 +100,7 @@ def an_account_may_have_an_at_sign(folder: pathlib.Path) -> None:
 
 def the_configuration_follows_the_settings(folder: pathlib.Path) -> None:
     config = "scontrol show config"
-    expect_match(folder, config, r"^JobRequeue += 0$")
+    expect_match(folder, config, r"^JobRequeue += 1$")
     cases.sh("xce limits set --all jobs=123456", folder)
     expect_match(folder, config, r"^MaxJobCount += 123456$")
     for queue in cases.sh("sinfo -h -o %R", folder).split():

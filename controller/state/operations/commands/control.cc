@@ -257,6 +257,7 @@ JobSpec changed_spec(const Request& request, const Job& job) {
   const uint32_t mask = request.control.modify_mask;
   JobSpec spec = with_changes(job.spec, request.control.modify, mask);
   drop_replaced_totals(mask, spec);
+  if (mask & bit_of(JobChange::requeue)) settle_requeue_flag(request.context.tables, spec);
   if (spec.step != nullptr && (mask & kTimeLimit) && request.follows(rule::kOwnStepLimits)) {
     auto step = std::make_shared<Step>(*spec.step);
     step->own_time_limit_s = spec.time_limit_s;

@@ -77,6 +77,7 @@ Queue merged(const Queue& queue, const Queue& given, uint64_t mask) {
   if (mask & bit_of(QueueChange::member)) to.member = given.member;
   XCE_QUEUE_CHANGES(XCE_TAKE)
 #undef XCE_TAKE
+  if (mask & bit_of(QueueChange::requeue)) to.no_requeue = given.no_requeue && !given.requeue;
   to.is_default = queue.is_default;
   return to;
 }

@@ -122,7 +122,7 @@ Result settle_new_job(const Tables& tables, const Queue& queue, JobSpec& spec) {
   if (spec.time_limit_s == 0) spec.time_limit_s = fit::default_time_s(queue);
   if (queue.max_time_s && spec.time_limit_s > queue.max_time_s) return refuse_time(queue, spec);
   if (Result r = settle_warning(tables, spec); r.status) return r;
-  return settle_recovery(queue, spec);
+  return settle_recovery(tables, queue, spec);
 }
 
 // A job cannot change its grace period, so the old queue's default must not keep it from moving.
@@ -135,7 +135,7 @@ Result settle_moved_job(const Tables& tables, const JobSpec& before, const Queue
     recovery.grace_s = max_grace_s(queue);
     spec.recovery = std::move(recovery);
   }
-  return settle_recovery(queue, spec);
+  return settle_recovery(tables, queue, spec);
 }
 
 // A job that has no time limit gets its queue's maximum, as a new one would.

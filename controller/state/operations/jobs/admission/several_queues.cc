@@ -112,6 +112,7 @@ JobSpec merged(const Tables& tables, const JobSpec& asked, const std::vector<Job
         smaller_limit(options.memory_per_cpu_mb, one.options->memory_per_cpu_mb);
     set_grace(std::max(spec.recovery->grace_s, one.recovery->grace_s), spec);
     spec.requeue = spec.requeue && one.requeue;
+    options.never_again = options.never_again && one.options->never_again;
     spec.warn_before_s = std::min(spec.warn_before_s, one.warn_before_s);
     same_time = same_time && one.time_limit_s == spec.time_limit_s;
     spec.time_limit_s = smaller_limit(spec.time_limit_s, one.time_limit_s);
@@ -181,7 +182,7 @@ Job moved_to_queue(const Tables& tables, const Job& job, const std::string& queu
   if (found == tables.queues.end()) return moved;
   if (spec.time_limit_s == 0) spec.time_limit_s = fit::default_time_s(found->second);
   set_grace(std::min(spec.recovery->grace_s, max_grace_s(found->second)), spec);
-  settle_recovery(found->second, spec);  // only for the defaults: admission has checked the rest
+  settle_recovery(tables, found->second, spec);  // for the defaults: admission has checked the rest
   return moved;
 }
 

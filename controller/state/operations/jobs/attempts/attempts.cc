@@ -389,7 +389,7 @@ void finish_attempt(ApplyContext& context, Job& job) {
   const bool awaits_proof = requested && job.spec.recovery->no_kill && job.attempts->unfenced &&
                             context.tables.unfenced.has(job.id, job.attempt);
   if (awaits_proof) edit_attempts(job, [](AttemptLog& log) { log.unfenced = false; });
-  Restart restart = decide_restart(job, end.outcome, end.why, requested);
+  Restart restart = decide_restart(context.tables, job, end.outcome, end.why, requested);
   if (restart.wanted && !is_held(job) && may_have_run_again(job, end.outcome, end.time_ms)) {
     job.user_hold = true;
     restart.reason = code::kRestoredAttemptHeld("");

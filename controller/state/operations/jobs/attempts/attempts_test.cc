@@ -438,7 +438,10 @@ TEST_F(Attempts, AHungJobRestartsUntilTenStartsBringNoCheckpoint) {
   EXPECT_EQ(c.shows(id), "TIMEOUT");
   EXPECT_EQ(c.job(id).why, Why::kHung);
   EXPECT_EQ(c.job(id).reason,
-            "no progress for 60 s; not requeued: it has already been started 10 times");
+            c.state.version() < kVersion08
+                ? "no progress for 60 s; not requeued: it has already been started 10 times"
+                : "no progress for 60 s; not requeued: 10 of its attempts were lost or hung "
+                  "without a new checkpoint");
   EXPECT_EQ(attempts_of(c.job(id)).size(), 25u);
 }
 

@@ -43,11 +43,39 @@ bool asks_for_retry(const Job& job, Why why) {
                                               static_cast<uint32_t>(job.exit_code)) != 0;
 }
 
-// Starts that count against kMaxLostStarts: those since the last checkpoint, except for retries.
+// What counted against kMaxLostStarts before version 0.8.
 uint32_t fruitless_starts(const Job& job) {
   const AttemptLog& log = job.attempts;
   const uint32_t starts = job.starts - std::min<uint32_t>(job.starts, log.retried);
   return std::min(starts, job.attempt - log.checkpoint_attempt);
+}
+
+// The attempts since the last checkpoint that were lost or hung, including the current one.
+uint32_t lost_attempts(const Job& job) {
+  const AttemptLog& log = job.attempts;
+  const auto counts = [&log](const Attempt& attempt) {
+    return attempt.number > log.checkpoint_attempt &&
+           (attempt.state == JobState::kLost || attempt.why == Why::kHung);
+  };
+  return static_cast<uint32_t>(std::count_if(log.earlier.begin(), log.earlier.end(), counts)) +
+         (job.attempt > log.checkpoint_attempt ? 1 : 0);
+}
+
+// Why a job whose attempt was lost or hung does not restart again, or "".
+CodedText check_restart_limit(const Tables& tables, const Job& job) {
+  const bool only_lost = tables.follows(rule::kCountLostAttempts);
+  const uint32_t count = only_lost ? lost_attempts(job) : fruitless_starts(job);
+  if (count < kMaxLostStarts) return {};
+  return only_lost ? code::kNotRequeuedTooManyLosses(count)
+                   : code::kNotRequeuedTooManyStarts(count);
+}
+
+bool is_batch_job(const JobSpec& spec) { return spec.options->launch == Launch::kProgram; }
+
+// Slurm has one flag for both `requeue` and JobOptions::never_again.
+bool has_one_flag(const Tables& tables, const JobSpec& spec) {
+  return tables.follows(rule::kSlurmJobsRestart) && spec.options->slurm && is_batch_job(spec) &&
+         spec.step == nullptr;
 }
 
 uint64_t largest_memory_mb(const Tables& tables) {
@@ -132,11 +160,23 @@ Result check_grace(const Queue& queue, const JobSpec& spec) {
   return refuse(code::kGraceOverQueueLimit(queue.name, most_s, spec.recovery->grace_s));
 }
 
-Result settle_recovery(const Queue& queue, JobSpec& spec) {
+void settle_requeue_flag(const Tables& tables, JobSpec& spec) {
+  if (!has_one_flag(tables, spec)) return;
+  const Recovery& asked = spec.recovery;
+  JobOptions options = spec.options;
+  options.never_again =
+      !spec.requeue && !asked.expedite && asked.retries == 0 && asked.progress_timeout_s == 0;
+  spec.options = std::move(options);
+}
+
+Result settle_recovery(const Tables& tables, const Queue& queue, JobSpec& spec) {
   if (Result r = check_recovery(spec); r.status) return r;
   if (Result r = check_grace(queue, spec); r.status) return r;
-  const bool batch = spec.options->launch == Launch::kProgram && !spec.options->never_again;
-  if (spec.recovery->expedite || (queue.requeue && batch)) spec.requeue = true;
+  if (spec.recovery->expedite) spec.requeue = true;
+  if (!spec.requeue && !spec.options->never_again && is_batch_job(spec)) {
+    spec.requeue = queue.requeue || (has_one_flag(tables, spec) && !queue.no_requeue);
+    settle_requeue_flag(tables, spec);
+  }
   if (queue.grace_s == 0) return {};
   Recovery recovery = spec.recovery;
   if (recovery.grace_s == 0) recovery.grace_s = queue.grace_s;
@@ -152,7 +192,8 @@ Recovery recovery_of_steps(const JobSpec& job) {
   return recovery;
 }
 
-Restart decide_restart(const Job& job, JobState outcome, Why why, bool requested) {
+Restart decide_restart(const Tables& tables, const Job& job, JobState outcome, Why why,
+                       bool requested) {
   Restart restart;
   if (job.attempts->stop == StopCause::kCancelled || job.spec.options->never_again) return restart;
   const bool interrupted =
@@ -162,9 +203,10 @@ Restart decide_restart(const Job& job, JobState outcome, Why why, bool requested
   if (!requested && !interrupted && !restart.retry) return restart;
   if (job.attempts->unfenced) {
     restart.refusal = code::kNotRequeuedUnfenced();
-  } else if (interrupted && !requested && fruitless_starts(job) >= kMaxLostStarts) {
-    restart.refusal = code::kNotRequeuedTooManyStarts(fruitless_starts(job));
-  } else {
+  } else if (interrupted && !requested) {
+    restart.refusal = check_restart_limit(tables, job);
+  }
+  if (restart.refusal.empty()) {
     restart.wanted = true;
     if (restart.retry)
       restart.reason =

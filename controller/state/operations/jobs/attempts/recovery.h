@@ -31,7 +31,10 @@ uint32_t max_grace_s(const Queue& queue);
 // Whether the queue allows the job's grace period. E_XCE_INVALID.
 Result check_grace(const Queue& queue, const JobSpec& spec);
 // Checks the options of a submission, and adds the defaults of its queue. E_XCE_INVALID.
-Result settle_recovery(const Queue& queue, JobSpec& spec);
+Result settle_recovery(const Tables& tables, const Queue& queue, JobSpec& spec);
+// Call when `requeue` has been set. Without it, a batch job from a Slurm command never runs again,
+// unless it has asked for other restarts.
+void settle_requeue_flag(const Tables& tables, JobSpec& spec);
 // The part of a job's options that its steps get.
 Recovery recovery_of_steps(const JobSpec& job);
 
@@ -42,7 +45,8 @@ struct Restart {
   CodedText refusal;   // why a job that asks for a restart does not get one
 };
 // For a job whose attempt ends with this outcome. requested: by a user or a preemption.
-Restart decide_restart(const Job& job, JobState outcome, Why why, bool requested);
+Restart decide_restart(const Tables& tables, const Job& job, JobState outcome, Why why,
+                       bool requested);
 // Counts the retry of a job that waits again, and applies its delay and its added memory.
 void prepare_retry(ApplyContext& context, Job& job, Why failure);
 // The delay that prepare_retry() last gave the job, or 0.
