@@ -86,7 +86,8 @@ TEST_F(CommandLine, WhatRunsComesFirstAnArrayIsOneRowAndAllFitsTheTerminal) {
        "sleep", "200"});
   const std::string script = write_script("slurm.sh", "#!/bin/sh\n#SBATCH -c 2\ntrue\n");
   EXPECT_THAT(xce({"submit", "--hold", script}).err,
-              testing::HasSubstr("#SBATCH lines are ignored"));
+              testing::HasSubstr("do not read #SBATCH lines"));
+  xce({"submit", "--hold", "--", "true"});
   ASSERT_TRUE(
       wait_until([&] { return absl::StrContains(xce({"jobs"}).out, "2 running, 498 pending"); },
                  milliseconds(20000)));
@@ -122,7 +123,7 @@ TEST_F(CommandLine, WhatRunsComesFirstAnArrayIsOneRowAndAllFitsTheTerminal) {
 }
 
 TEST_F(CommandLine, AWaitingArrayShowsTheReasonOfItsFirstTask) {
-  xce({"submit", "--array", "1-4", "--cpus", "999", "--", "true"});
+  xce({"submit", "--array", "1-4", "--cpus", "999", "--wait-for-hosts", "--", "true"});
   ASSERT_EQ(xce({"modify", "1[2-4]", "--cpus", "998"}).code, 0);
   ASSERT_TRUE(wait_until(
       [&] {
@@ -150,7 +151,7 @@ TEST_F(CommandLine, ListsShowWholeReasonsOnANarrowTerminal) {
               testing::HasSubstr(" " + hosts.substr(at, hosts.find(' ', at) - at) + "))\r\n"));
 }
 
-TEST_F(CommandLine, AnImpossibleRequestIsNamedAndShownAsTyped) {
+TEST_F(CommandLine, AnImpossibleRequestIsRefusedUnlessItWaitsForHosts) {
   ASSERT_TRUE(becomes_ready());
   const std::pair<std::vector<std::string>, const char*> cases[] = {
       {{"-N", "2", "-c", "4", "-m", "1500M", "--gres", "gpu:1"}, "warning: no host has "},
@@ -165,6 +166,10 @@ TEST_F(CommandLine, AnImpossibleRequestIsNamedAndShownAsTyped) {
   for (auto [args, warning] : cases) {
     args.insert(args.begin(), "submit");
     args.insert(args.end(), {"--", "true"});
+    const Finished refused = xce(args);
+    EXPECT_EQ(refused.code, 1);
+    EXPECT_THAT(refused.err, testing::HasSubstr("use --wait-for-hosts"));
+    args.insert(args.begin() + 1, "--wait-for-hosts");
     EXPECT_THAT(xce(args).err, testing::HasSubstr(warning));
   }
   EXPECT_THAT(xce({"job", "1"}).out,
@@ -190,13 +195,10 @@ TEST_F(CommandLine, MisspelledNamesGetASuggestion) {
             std::string::npos);
 }
 
-TEST_F(CommandLine, BareNumbersGetAWarningOnATerminal) {
-  EXPECT_THAT(on_terminal("submit --hold -n 4 --time 10 -- true").out,
-              testing::AllOf(testing::HasSubstr("--time 10 means seconds"),
-                             testing::HasSubstr("if you meant 4 tasks, use --tasks 4")));
-  EXPECT_THAT(on_terminal("modify 1 --time 20").out, testing::HasSubstr("--time 20 means seconds"));
-  EXPECT_THAT(xce({"modify", "1", "--time", "30"}).err,
-              testing::Not(testing::HasSubstr("means seconds")));
+TEST_F(CommandLine, BareNumbersThatSlurmReadsDifferentlyAreRefused) {
+  EXPECT_THAT(xce({"submit", "-n", "4", "--", "true"}).err, testing::HasSubstr("--tasks 4"));
+  EXPECT_THAT(xce({"submit", "-t", "10", "--", "true"}).err, testing::HasSubstr("has no unit"));
+  EXPECT_THAT(xce({"modify", "1", "--time", "30"}).err, testing::HasSubstr("has no unit"));
 }
 
 TEST_F(CommandLine, ExitCodesOfJobsAndOfFailures) {

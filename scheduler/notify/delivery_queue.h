@@ -22,6 +22,7 @@ struct Delivery {
   JobId job = 0;
   int64_t end_ms = 0;
   std::string user;
+  uint32_t event = 0;  // a MailEvent before the end, for which it is instead
   size_t attempts = 0;
   bool mail_done = false, webhook_done = false;  // delivered, or given up
   std::string failures;                          // of those that were given up

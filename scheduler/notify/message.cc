@@ -29,6 +29,7 @@ struct Contents {
   bool failed;
   std::string details;  // lines of the mail's body
   Json record;
+  std::string id_suffix = {};  // for an event before the end
 };
 
 std::string detail(const char* label, const std::string& value) {
@@ -58,11 +59,12 @@ std::string bounded_text(Json body, const char* key) {
 
 Message compose(const Job& job, Contents contents) {
   const auto summary = [&contents](const std::string& name) {
-    return StrCat(contents.noun, " ", contents.id, " (", name, ") ended: ", contents.outcome);
+    return StrCat(contents.noun, " ", contents.id, " (", name, ") ", contents.outcome);
   };
   const std::string name = plain_line(std::string(job.spec.name), kMaxNameBytes);
   Message message;
-  message.id = StrCat("xce-", contents.id, "-", job.end_ms);
+  message.id = StrCat("xce-", contents.id, "-",
+                      contents.id_suffix.empty() ? StrCat(job.end_ms) : contents.id_suffix);
   message.failed = contents.failed;
   const std::string body =
       StrCat(summary(name), "\n\n", detail("User:      ", job.spec.user), contents.details,
@@ -95,8 +97,17 @@ Message job_message(const Job& job) {
                     detail("Host:      ", job.allocs[0].host),
                     detail("Output:    ", job.stdout_file.get()));
   }
-  return compose(job, {"Job", "job", job.id, name_of(job.state), job.state != JobState::kCompleted,
-                       std::move(details), json_of(job, false)});
+  return compose(job, {"Job", "job", job.id, StrCat("ended: ", name_of(job.state)),
+                       job.state != JobState::kCompleted, std::move(details), json_of(job, false)});
+}
+
+Message event_message(const Job& job, MailEvent event) {
+  const bool began = event == kMailAtStart, is_array = job.array_id != 0;
+  const std::string details =
+      began && !job.allocs.empty() ? detail("Host:      ", job.allocs[0].host) : "";
+  return compose(job, {is_array ? "Array" : "Job", "job", is_array ? job.array_id : job.id,
+                       began ? "began" : "was requeued", false, details, Json::object(),
+                       StrCat(began ? "start-" : "requeue-", job.attempt)});
 }
 
 Message array_message(const Job& last, const ArraySummary& summary,
@@ -107,8 +118,8 @@ Message array_message(const Job& last, const ArraySummary& summary,
     counts.push_back(StrCat(count, " ", name_of(state)));
     failed = failed || state != JobState::kCompleted;
   }
-  return compose(last, {"Array", "array", last.array_id, absl::StrJoin(counts, ", "), failed, "",
-                        summary.json()});
+  return compose(last, {"Array", "array", last.array_id, "ended: " + absl::StrJoin(counts, ", "),
+                        failed, "", summary.json()});
 }
 
 }  // namespace xce::sched

@@ -1,4 +1,4 @@
-// The contents of the mail and the webhook call for a job or an array that has ended. No I/O.
+// The contents of the mail and the webhook call about a job or an array. No I/O.
 #ifndef XCE_SCHEDULER_NOTIFY_MESSAGE_H_
 #define XCE_SCHEDULER_NOTIFY_MESSAGE_H_
 
@@ -8,6 +8,7 @@
 #include <string>
 
 #include "model/types/job.h"
+#include "model/types/mail_events.h"
 
 namespace xce {
 class ArraySummary;
@@ -28,6 +29,9 @@ struct Message {
 };
 
 Message job_message(const Job& job);
+
+// The mail for the start or a requeue of a job, or of the array of which it is the first task.
+Message event_message(const Job& job, MailEvent event);
 
 // `last` is the task that ended last, and `tasks` counts the array's tasks by state.
 Message array_message(const Job& last, const ArraySummary& summary,

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/clock.h"
 #include "model/json/json.h"
+#include "model/types/mail_events.h"
 #include "scheduler/pipeline/job_pages.h"
 
 namespace xce::sched {
@@ -51,7 +52,12 @@ bool is_same_end(const Job& job, const Delivery& delivery) {
   return is_ended(job.state) && job.end_ms == delivery.end_ms;
 }
 
-Delivery delivery_of(const Job& job) { return {job.id, job.end_ms, job.spec.user}; }
+// The earliest of the job's notifications that are due.
+Delivery delivery_of(const Job& job) {
+  const uint32_t due = job.attempts->mails_due;
+  const uint32_t event = (due & kMailAtStart) != 0 ? kMailAtStart : due & kMailAtRequeue;
+  return {job.id, job.end_ms, job.spec.user, event};
+}
 
 // Returns nothing if the controllers cannot be asked now.
 std::optional<Message> message_of(client::Link* link, const Job& job, const LogFn& log) {
@@ -175,6 +181,7 @@ bool Notifier::charge(const std::string& user) {
 }
 
 std::optional<int64_t> Notifier::attempt(Delivery* delivery) {
+  if (delivery->event != 0) return attempt_early_mail(delivery);
   const auto done = [delivery] { return delivery->mail_done && delivery->webhook_done; };
   if (done()) return acknowledge(delivery);
   const std::optional<Job> job = read_job(link_, delivery->job);
@@ -189,7 +196,7 @@ std::optional<int64_t> Notifier::attempt(Delivery* delivery) {
     if (wanted && !sends)
       delivery->failures = StrCat("no notification was sent: the limit is ", options_.most_an_hour,
                                   " notifications per user per hour (a job array counts as one)");
-    delivery->mail_done = !sends || options.mail.empty();
+    delivery->mail_done = !sends || options.mail.empty() || (options.mail_events & kNoMailAtEnd) != 0;
     delivery->webhook_done = !sends || options.webhook.empty();
   }
   send(*job, *message, delivery);
@@ -199,6 +206,28 @@ std::optional<int64_t> Notifier::attempt(Delivery* delivery) {
   if (!delivery->failures.empty())
     log_(XCE_LOG_WARN, StrCat("job ", job->id, ": ", delivery->failures));
   return acknowledge(delivery);
+}
+
+std::optional<int64_t> Notifier::attempt_early_mail(Delivery* delivery) {
+  if (!delivery->mail_done) {
+    const std::optional<Job> job = read_job(link_, delivery->job);
+    if (!job) return kUnreachablePauseMs;
+    if ((job->attempts->mails_due & delivery->event) == 0) return std::nullopt;
+    delivery->webhook_done = true;
+    delivery->mail_done = delivery->attempts == 0 && !charge(delivery->user);
+    send(*job, event_message(*job, static_cast<MailEvent>(delivery->event)), delivery);
+    if (cancelled_) return std::nullopt;
+    if (!delivery->mail_done) return options_.retry_pauses_ms[delivery->attempts - 1];
+    if (!delivery->failures.empty())
+      log_(XCE_LOG_WARN, StrCat("job ", job->id, ": ", delivery->failures));
+  }
+  JobControl sent{{delivery->job}, JobAction::kNotified};
+  JobOptions options;
+  options.mail_events = delivery->event;
+  sent.modify.options = std::move(options);
+  sent.modify_mask = bit_of(JobChange::comment);  // without a mask, `modify` is not sent
+  if (link_->write(sent) < 0) return kUnreachablePauseMs;
+  return std::nullopt;
 }
 
 // Makes one attempt for each of mail and webhook that is not done yet.

@@ -62,6 +62,7 @@ class Notifier {
 
   // On the thread of an attempt. attempt() and acknowledge() return Attempted::again_in_ms.
   std::optional<int64_t> attempt(Delivery* delivery);
+  std::optional<int64_t> attempt_early_mail(Delivery* delivery);
   void send(const Job& job, const Message& message, Delivery* delivery);
   std::optional<int64_t> acknowledge(Delivery* delivery);
   bool charge(const std::string& user);  // false: over this hour's budget

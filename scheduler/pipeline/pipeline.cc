@@ -154,7 +154,8 @@ std::string Pipeline::stats() const {
 void Pipeline::take(Index revision, Event event) {
   const auto* const job = std::get_if<Job>(&event);
   if (job != nullptr) statistics_.add_job(*job);
-  if (job != nullptr && is_ended(job->state) && job->spec.options->notifies()) notifier_.wake();
+  if (job != nullptr && job->spec.options->notifies() &&
+      (is_ended(job->state) || job->attempts->mails_due != 0)) notifier_.wake();
   std::lock_guard<std::mutex> lock(mutex_);
   const uint64_t retake = shared_.retake;
   if (std::exchange(inbox_retake_, retake) != retake) inbox_.clear();

@@ -70,6 +70,7 @@ std::string state_text(const JobRow& row) {
 std::string code_text(const JobRow& row) {
   if (row.step == "batch" && has_failed_prolog(row.job) && row.job.exit_signal == 0) return "";
   const JobState state = row.job.state;
+  if (state == JobState::kKilled && row.job.why == Why::kDeadline) return "1:0";
   return row.step.empty() && (state == JobState::kKilled || state == JobState::kTimeout)
              ? "0:0"
              : exit_text(row.job);

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cstdlib>
 #include <limits>
+#include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -14,6 +16,7 @@
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
 #include "model/types/cluster_name.h"
+#include "model/types/mail_events.h"
 #include "submission/layout/early_warning.h"
 #include "submission/layout/job_layout.h"
 #include "submission/layout/job_variables.h"
@@ -44,7 +47,7 @@ struct Draft {
   JobOptions options = {};
   std::vector<std::string> queues = {};
   std::vector<Awaited> awaited = {};
-  bool mails = false;
+  std::set<std::string> mail_types = {};
   std::string environment = "ALL", more_environment = "";  // of --export and --export-file
   std::string exceeded_limit = "";  // why the last value was refused, if it was too large
 };
@@ -264,23 +267,18 @@ bool read_chdir(const std::string& text, Draft& draft) {
 }
 
 bool read_mail_type(const std::string& text, Draft& draft) {
-  const std::string types = absl::StrCat(",", absl::AsciiStrToUpper(text), ",");
-  const auto has = [&types](const char* type) {
-    return absl::StrContains(types, absl::StrCat(",", type, ","));
-  };
-  if (has("NONE")) draft.mails = false;
-  if (has("END") || has("ALL")) {
-    draft.options.notify_failure_only = false;
-    draft.mails = true;
-  } else if (!draft.mails && (has("FAIL") || has("TIME_LIMIT"))) {
-    draft.mails = draft.options.notify_failure_only = true;
+  constexpr absl::string_view kTypes[] = {
+      "NONE", "BEGIN", "END", "FAIL", "REQUEUE", "ALL", "INVALID_DEPEND", "STAGE_OUT",
+      "TIME_LIMIT", "TIME_LIMIT_90", "TIME_LIMIT_80", "TIME_LIMIT_50", "ARRAY_TASKS"};
+  const std::vector<std::string> types = cli::split_commas(absl::AsciiStrToUpper(text));
+  if (absl::c_linear_search(types, "NONE")) draft.mail_types.clear();
+  bool any_is_known = false;  // that is enough for Slurm
+  for (const std::string& type : types) {
+    if (!absl::c_linear_search(kTypes, type)) continue;
+    any_is_known = true;
+    draft.mail_types.insert(type);
   }
-  // One known type is enough for Slurm.
-  for (const char* type :
-       {"NONE", "BEGIN", "END", "FAIL", "REQUEUE", "ALL", "INVALID_DEPEND", "STAGE_OUT",
-        "TIME_LIMIT", "TIME_LIMIT_90", "TIME_LIMIT_80", "TIME_LIMIT_50", "ARRAY_TASKS"})
-    if (has(type)) return true;
-  return false;
+  return any_is_known;
 }
 
 struct Reader {
@@ -341,15 +339,29 @@ constexpr uint32_t narrow(uint64_t n) {
   return static_cast<uint32_t>(std::min<uint64_t>(n, std::numeric_limits<uint32_t>::max()));
 }
 
+void settle_mail(Draft& draft) {
+  JobOptions& options = draft.options;
+  const auto has = [&draft](const char* type) {
+    return draft.mail_types.count(type) + draft.mail_types.count("ALL") != 0;
+  };
+  const bool at_failure = has("FAIL") || has("TIME_LIMIT");
+  options.notify_failure_only = at_failure && !has("END");
+  if (has("BEGIN")) options.mail_events |= kMailAtStart;
+  if (has("REQUEUE")) options.mail_events |= kMailAtRequeue;
+  if (!at_failure && !has("END")) {
+    if (options.mail_events == 0) return options.mail.clear();
+    options.mail_events |= kNoMailAtEnd;
+  }
+  // Slurm takes any text for an address, such as the "<your address>" of a template.
+  if (options.mail.empty() || options.mail.find_first_of("<>[]{}$%; ") != std::string::npos)
+    options.mail = draft.around.user;
+}
+
 // What follows from several options together.
 void settle(Draft& draft) {
   JobSpec& spec = draft.spec;
   JobOptions& options = draft.options;
-  // Slurm takes any text for an address, such as the "<your address>" of a template.
-  if (!draft.mails)
-    options.mail.clear();
-  else if (options.mail.empty() || options.mail.find_first_of("<>[]{}$%; ") != std::string::npos)
-    options.mail = draft.around.user;
+  settle_mail(draft);
   if (spec.time_limit_s != 0)
     spec.warn_before_s = layout::slurm_warning_s(spec.warn_before_s, spec.time_limit_s);
   // "-t 60 --deadline=now+1hour" leaves no time to start. Slurm counts in seconds and accepts it.
@@ -519,6 +531,12 @@ absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings&
   if (request.exclusive == layout::Request::kOwnHosts)
     sizes->warnings.emplace_back(
         "the value of --exclusive is ignored; no other job can share the hosts, not even yours");
+
+  for (const char* const type :
+       {"TIME_LIMIT_50", "TIME_LIMIT_80", "TIME_LIMIT_90", "INVALID_DEPEND", "ARRAY_TASKS"}) {
+    if (draft.mail_types.count(type) != 0)
+      sizes->warnings.push_back(absl::StrCat("--mail-type=", type, " has no effect"));
+  }
 
   if (spec.name.empty()) spec.name = program.name;
   const bool batch = !program.script.empty();

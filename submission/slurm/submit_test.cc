@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "model/types/mail_events.h"
 #include "submission/slurm/words.h"
 
 namespace xce::slurm {
@@ -45,6 +46,37 @@ TEST_F(Submit, WithoutOptionsAJobHasOneProcessorHereAndIsCalledLikeItsScript) {
   EXPECT_TRUE(job.options->must_fit);
   EXPECT_FALSE(job.requeue) << "its queue decides";
   EXPECT_EQ(job.options->dead_dependency, DeadDependency::kWait);
+}
+
+TEST_F(Submit, MailTypesChooseTheEvents) {
+  const auto options = [this](const char* types) {
+    return ask({{"mail-user", "ann"}, {"mail-type", types}}).spec.options.get();
+  };
+  EXPECT_EQ(options("END").mail_events, 0u);
+  EXPECT_EQ(options("begin").mail_events, kMailAtStart | kNoMailAtEnd);
+  EXPECT_EQ(options("ALL").mail_events, kMailAtStart | kMailAtRequeue);
+  EXPECT_FALSE(options("ALL").notify_failure_only);
+  EXPECT_TRUE(options("BEGIN,FAIL").notify_failure_only);
+  EXPECT_EQ(options("NONE").mail, "");
+  EXPECT_EQ(ask({{"mail-type", "END,TIME_LIMIT_90"}}).warnings.size(), 1u);
+}
+
+TEST_F(Submit, EmptyValuesOfATemplateAskForNothing) {
+  const JobSpec job = ask({{"array", "1-3%2"}, {"array", ""}, {"chdir", ""}}).spec;
+  EXPECT_EQ(wrong_, "");
+  EXPECT_TRUE(job.array.empty());
+  EXPECT_EQ(job.work_dir, "/home/ann/work");
+}
+
+TEST_F(Submit, ALimitThatEndsAtTheDeadlineLeavesAMinuteToStart) {
+  EXPECT_EQ(ask({{"time", "60"}, {"deadline", "now+1hour"}}).spec.options->min_time_s, 59u * 60);
+  EXPECT_EQ(ask({{"time", "30"}, {"deadline", "now+1hour"}}).spec.options->min_time_s, 0u);
+}
+
+TEST_F(Submit, TheSlashesOfANameSeparateDirectories) {
+  JobSpec job = ask({{"job-name", "runs/5%"}, {"output", "%x.%%x"}}).spec;
+  settle_script_files(&job);
+  EXPECT_EQ(job.stdout_path.get(), "runs/5%%.%%x");
 }
 
 TEST_F(Submit, TheLastOfTwoValuesCounts) {

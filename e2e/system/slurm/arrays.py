@@ -200,12 +200,13 @@ def usage_errors(folder: pathlib.Path) -> None:
 
 
 def ignored_lines(folder: pathlib.Path) -> None:
-    for line, warning in {
-        "#XCE --time 10m": "job.sh:2: ignored: sbatch does not read #XCE lines",
-        " #SBATCH --time 10": "job.sh:2: ignored: an option line must begin",
-    }.items():
+    for line, said, code in (
+        ("#XCE --time 10m", "job.sh:2: sbatch does not read #XCE lines", 255),
+        (" #SBATCH --time 10", "job.sh:2: ignored: an option line must begin", 0),
+        ("true\n#SBATCH --time 10", "job.sh:3: ignored: this #SBATCH line comes after", 0),
+    ):
         (folder / "job.sh").write_text(f"#!/bin/sh\n{line}\n")
-        expect_match(folder, "sbatch job.sh", warning)
+        expect_match(folder, "sbatch job.sh", said, code=code)
     (folder / "table").write_bytes(b"# nightly\r0 3 * * * true\r")
     expect_match(folder, "scrontab table", "stray carriage return", code=1)
 

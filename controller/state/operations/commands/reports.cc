@@ -10,6 +10,7 @@
 #include "controller/state/operations/jobs/attempts/attempt_log.h"
 #include "controller/state/operations/jobs/attempts/attempts.h"
 #include "controller/state/operations/jobs/attempts/drains.h"
+#include "controller/state/operations/jobs/attempts/early_mail.h"
 #include "controller/state/operations/jobs/attempts/epilogs.h"
 #include "controller/state/operations/jobs/attempts/failed_launches.h"
 #include "controller/state/operations/jobs/steps/failed_tasks.h"
@@ -122,6 +123,7 @@ void started(ApplyContext& context, Job& job, const Report& report) {
   if (context.tables.follows(rule::kOrderedTimes)) began_by(job, job.start_ms);
   ++job.starts;
   note_start(context, job);
+  note_mail_event(context.tables.jobs, job, kMailAtStart);
   note_launch(context, job);
   if (job.admin_suspend) begin_pause(context, job);
   if (!report.output_start.empty())

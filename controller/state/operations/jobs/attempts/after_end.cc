@@ -7,6 +7,7 @@
 #include "common/calendar/calendar.h"
 #include "controller/state/operations/jobs/admission/admission.h"
 #include "controller/state/operations/jobs/admission/holds.h"
+#include "controller/state/operations/jobs/attempts/early_mail.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/queues.h"
@@ -127,7 +128,7 @@ void follow_ends(ApplyContext& context) {
     if (!is_ended(job.state)) continue;
     if (job.spec.options->notifies() && (job.array_id == 0 || (!jobs.notifies_later(job.array_id) &&
                                                                arrays.insert(job.array_id).second)))
-      jobs.to_notify().insert(id);
+      set_end_notification(jobs, jobs.at(id), /*is_due=*/true);
     if (!job.spec.options->calendar.empty() && !ends_series(context.tables, job))
       add_next(context, job);
   }
@@ -138,7 +139,13 @@ Result take_notification(ApplyContext& context, const Command& command, const Jo
   JobTable& jobs = context.tables.jobs;
   const JobId id = control.ids.front();
   Result result;
-  result.count = static_cast<uint32_t>(jobs.to_notify().erase(id));
+  const bool is_due = jobs.to_notify().contains(id);
+  if (const uint32_t events = control.modify.options->mail_events; events != 0) {
+    result.count = is_due && take_early_mail(jobs, jobs.at(id), events) ? 1 : 0;
+    return result;
+  }
+  result.count = is_due ? 1 : 0;
+  if (is_due) set_end_notification(jobs, jobs.at(id), /*is_due=*/false);
   if (!control.modify.comment.empty() && jobs.all().count(id) != 0 && is_ended(jobs.at(id).state)) {
     CodedText& reason = jobs.at(id).reason;  // not touched: its place among the ended ones stays
     reason = bounded_reason(

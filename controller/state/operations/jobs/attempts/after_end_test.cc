@@ -2,6 +2,7 @@
 
 #include "controller/state/snapshot.h"
 #include "controller/state/testing/state_testutil.h"
+#include "model/types/mail_events.h"
 
 namespace xce::state {
 namespace {
@@ -41,6 +42,35 @@ TEST_F(AfterEnd, OneSchedulerGetsANotificationAlsoFromASnapshot) {
   EXPECT_EQ(take(id).count, 1u);
   EXPECT_EQ(take(id).count, 0u);
   EXPECT_EQ(due(state), Ids{});
+}
+
+TEST_F(AfterEnd, MailAtTheStartStaysDueBesideThatOfTheEnd) {
+  const auto take_start = [this](JobId id) {
+    JobControl sent{{id}, JobAction::kNotified};
+    sent.modify = with([](JobOptions& o) { o.mail_events = kMailAtStart; });
+    return run(a_daemon(Role::kScheduler, "s"), sent).count;
+  };
+  const JobSpec spec = with([](JobOptions& o) { o.mail_events = kMailAtStart; }, mailing());
+  const JobId quick = running(spec);
+  finish(quick);
+  EXPECT_EQ(take_start(quick), 1u);
+  EXPECT_EQ(take_start(quick), 0u);
+  const JobId slow = running(spec);
+  EXPECT_EQ(due(state), (Ids{quick, slow}));
+  EXPECT_EQ(take_start(slow), 1u);
+  EXPECT_EQ(take(quick).count, 1u);
+  EXPECT_EQ(due(state), Ids{});
+  finish(slow);
+  EXPECT_EQ(due(state), Ids{slow});
+}
+
+TEST_F(AfterEnd, ARequeueMakesItsMailDue) {
+  const JobId id = running(with([](JobOptions& o) { o.mail_events = kMailAtRequeue; }, mailing()));
+  EXPECT_EQ(due(state), Ids{});
+  control(alice(), JobAction::kRequeue, {id});
+  finish(id);
+  EXPECT_EQ(due(state), Ids{id});
+  EXPECT_EQ(state.job(id)->attempts->mails_due, kMailAtRequeue);
 }
 
 TEST_F(AfterEnd, ARequeuedJobHasNotEndedAndAnArrayEndsOnce) {

@@ -6,6 +6,7 @@
 #include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/jobs/admission/admission.h"
 #include "controller/state/operations/jobs/attempts/attempt_log.h"
+#include "controller/state/operations/jobs/attempts/early_mail.h"
 #include "controller/state/operations/jobs/attempts/gpu_identities.h"
 #include "controller/state/operations/jobs/admission/holds.h"
 #include "controller/state/operations/jobs/attempts/lent_cpus.h"
@@ -214,7 +215,8 @@ void wait_again(ApplyContext& context, Job& job, CodedText reason) {
     apply_holds_after_attempt(context, job, std::move(reason));
   else
     apply_holds_of_04(context, job, std::move(reason));
-  jobs.to_notify().erase(job.id);
+  set_end_notification(jobs, job, /*is_due=*/false);
+  if (job.start_ms != 0) note_mail_event(jobs, job, kMailAtRequeue);
   if (context.tables.follows(rule::kEarlierOutput) && job.start_ms != 0 && !job.allocs.empty()) {
     const EarlierOutput output{job.allocs.front().host, job.stdout_file, job.stderr_file};
     edit_attempts(job, [&output](AttemptLog& log) { log.earlier_output = output; });

@@ -1,0 +1,26 @@
+// Mail that is sent before a job's end: at its start, and when it is requeued. PURE.
+//
+// AttemptLog::mails_due has those that are still to be sent. The job is on the list of
+// notifications (JobTable::to_notify) while one of these, or the one for its end, is due.
+#ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPTS_EARLY_MAIL_H_
+#define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPTS_EARLY_MAIL_H_
+
+#include <cstdint>
+
+#include "controller/state/tables/job_table.h"
+#include "model/types/mail_events.h"
+
+namespace xce::state {
+
+// Makes the mail due if the job has asked for it. For an array, only the first task sends any.
+void note_mail_event(JobTable& jobs, Job& job, MailEvent event);
+
+// Lists the notification of the job's end, or takes it off the list.
+void set_end_notification(JobTable& jobs, Job& job, bool is_due);
+
+// The scheduler has sent the mail of these events. Returns false if none of them was due.
+bool take_early_mail(JobTable& jobs, Job& job, uint32_t events);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPTS_EARLY_MAIL_H_
