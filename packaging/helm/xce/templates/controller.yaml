@@ -178,7 +178,7 @@ spec:
 {{- range $id := list 1 2 3 }}
 ---
 # A service keeps its address when its pod gets a new one. The name of a pod would not do: daemons
-# keep an answer of the name server for a minute, which is longer than a job's lease.
+# keep an answer of the name server for a minute, which would delay every failover.
 apiVersion: v1
 kind: Service
 metadata:
