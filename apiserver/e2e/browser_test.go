@@ -150,7 +150,7 @@ func TestThePageSubmitsOnceWhileControllersDieAndChartsTheJob(t *testing.T) {
 	c.xce("kill", id)
 
 	// The form and the commands agree on what a script's directives mean.
-	script := "#!/bin/sh\n#XCE -n head -c2 --memory=1.5G -t 1:30 --gres gpu:2 --hold # note\n#XCE -o 'a b.out' -D /tmp\ntrue\n"
+	script := "#!/bin/sh\n#XCE -n head -c2 --memory=1.5G -t 1:30 --gres gpu:2 --hold --wait-for-hosts # note\n#XCE -o 'a b.out' -D /tmp\ntrue\n"
 	b.press("Submit a job")
 	b.fill("#proposal [name=script]", script)
 	b.until("!document.getElementById('proposal-do').click()")

@@ -94,8 +94,8 @@ TEST_F(Cables, AStepOnTwoHostsOutlastsAnOutageOfTheSwitch) {
   const std::string script = absl::StrCat(
       find_program("cli/xce"), " run --job $XCE_JOB_ID --tasks 2 -- sh -c '", task, "' > heard");
   const Finished submitted = run("cli/xce",
-                                 {"submit", "--quiet", "--nodes", "2", "--workdir", work,
-                                  "--output", "out", "--", "sh", "-c", script},
+                                 {"submit", "--quiet", "--nodes", "2", "--wait-for-hosts",
+                                  "--workdir", work, "--output", "out", "--", "sh", "-c", script},
                                  env);
   ASSERT_EQ(submitted.code, 0) << submitted.err;
   const uint64_t id = std::stoull(submitted.out);

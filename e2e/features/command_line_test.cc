@@ -141,7 +141,7 @@ TEST_F(CommandLine, ListsShowWholeReasonsOnANarrowTerminal) {
                 .code,
             137);
   EXPECT_THAT(on_terminal("history").out, testing::HasSubstr("host1 (out of memory)"));
-  xce({"submit", "-m", "900T", "--", "true"});
+  xce({"submit", "-m", "900T", "--wait-for-hosts", "--", "true"});
   ASSERT_TRUE(wait_until([&] { return absl::StrContains(xce({"jobs"}).out, "the largest has"); },
                          milliseconds(20000)));
   // The reason ends with the host's memory, as `xce hosts` shows it.

@@ -99,7 +99,7 @@ TEST_F(Up, DownStopsItAndCommandsThenSuggestUp) {
   ASSERT_EQ(xce({"run", "--workdir", home_, "--", "seq", "100000"}).code, 0);
   EXPECT_EQ(xce({"logs", "--tail", "2", "1"}).out, "99999\n100000\n");
   EXPECT_EQ(xce({"logs", "-f", "-n", "1", "1"}).out, "100000\n");
-  EXPECT_THAT(xce({"submit", "-m", "900T", "--", "true"}).err, HasSubstr("no host"));
+  EXPECT_THAT(xce({"submit", "-m", "900T", "--", "true"}).err, HasSubstr("enough memory"));
   EXPECT_EQ(xce({"version"}).out, xce({"--version"}).out);
   EXPECT_THAT(xce({"down"}).out, HasSubstr("Stopped"));
   EXPECT_EQ(up_.wait(kSoon), 0);

@@ -13,6 +13,7 @@
 #include "model/configuration/records.h"
 #include "model/settings/setting_syntax.h"
 #include "model/text/words.h"
+#include "model/types/cluster_name.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
 
@@ -144,6 +145,7 @@ ShownValues cluster_values(const Configuration& all) {
     absl::StrAppend(out, list.hosts, "=", list.weight);
   };
   return {{"slurm_release", all.slurm_release.empty() ? "default" : all.slurm_release},
+          {"cluster_name", cluster_name_of(all.cluster_name)},
           {"host_weights", or_none(absl::StrJoin(all.host_weights, " ", append_weight))},
           {"block_sizes", or_none(absl::StrJoin(all.topology->block_sizes, ","))}};
 }

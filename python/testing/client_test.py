@@ -69,7 +69,7 @@ class ClientTest(ClusterTest):
         self.addCleanup(self.cluster.end_jobs)
         held = self.client.why(self.client.submit(["true"], hold=True))
         self.assertEqual((held.state, held.position, len(held.obstacles)), ("HELD", None, 1))
-        outlook = self.client.dry_run(["true"], cpus=4096)
+        outlook = self.client.dry_run(["true"], cpus=4096, wait_for_hosts=True)
         self.assertEqual([one.reason_code for one in outlook.obstacles], ["no_host_has_cpus"])
         self.assertEqual([one.option for one in outlook.suggestions], ["--cpus"])
         self.assertEqual(self.client.dry_run(["true"]).hosts, ("n1",))

@@ -164,7 +164,7 @@ class OutcomeTest(ClusterTest):
 
     def test_job_that_fits_no_host_is_reported(self):
         with self.assertLogs("xce") as logs:
-            job = self.executor(nodes=2).submit(pow, 2, 5)
+            job = self.executor(nodes=2, wait_for_hosts=True).submit(pow, 2, 5)
             wait_until("there is a warning", lambda: logs.output)
         self.assertRegex(logs.output[0], f"job {job.id} is waiting .* needs 2 hosts")
 

@@ -5,6 +5,7 @@
 #include "absl/strings/str_format.h"
 #include "model/codes/reasons.h"
 #include "model/types/job_queues.h"
+#include "slurm/cluster_name.h"
 #include "slurm/display/array_ids.h"
 #include "submission/slurm/words.h"
 #include "slurm/display/job_times.h"
@@ -222,7 +223,7 @@ constexpr Field<JobRow> kFields[] = {
     {"AssocID", 0, "ASSOC_ID", 0, kZero},
     {"BurstBuffer", 0, "BURST_BUFFER", 0, kNull},
     {"BurstBufferState", 0, "BURST_BUFFER_STATE", 0, kNull},
-    {"Cluster", 0, "CLUSTER", 0, TEXT(facts.cluster)},
+    {"Cluster", 0, "CLUSTER", 0, TEXT(cluster_name())},
     {"Container", 0, "CONTAINER", 0, kNull},
     {"ContainerID", 0, "CONTAINERID", 0, kNull},
     {"HetJobID", 0, "HET_JOB_ID", 0, TEXT(het_value(row, absl::StrCat(row.het_job_id)))},
@@ -270,7 +271,7 @@ constexpr Field<JobRow> kStepFields[] = {
     {"tres-freq", 0, "TRES_FREQ", 0, kNull},
     {"cpus-per-tres", 0, "CPUS_PER_TRES", 0, kNull},
     {"mem-per-tres", 0, "MEM_PER_TRES", 0, kNull},
-    {"Cluster", 0, "CLUSTER", 0, TEXT(facts.cluster)},
+    {"Cluster", 0, "CLUSTER", 0, TEXT(cluster_name())},
     {"Container", 0, "CONTAINER", 0, kNull},
     {"ContainerID", 0, "CONTAINERID", 0, kNull},
     {"CPUFreq", 0, "CPU_FREQ", 0, TEXT(is_script(row) ? "0-0:0" : "Unknown-Unknown:Unknown")},

@@ -14,7 +14,6 @@
 #include "model/types/host.h"
 #include "model/types/job.h"
 #include "submission/slurm/words.h"
-#include "slurm/cluster_name.h"
 #include "slurm/display/format.h"
 
 namespace xce::slurm {
@@ -22,7 +21,6 @@ namespace xce::slurm {
 // What rows need to know beside their own records.
 struct Facts {
   int64_t now_ms = 0;
-  std::string cluster = cluster_name();
   std::string time_format;          // as SLURM_TIME_FORMAT has it
   char unit = '\0';                 // of sizes: 'K', 'M', ...; '-': as they are; 0: what fits
   size_t most_indices = 64;         // bytes for the tasks of an array; 0: any

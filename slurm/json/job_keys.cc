@@ -7,7 +7,9 @@
 #include "model/text/parse.h"
 #include "model/types/cpu_time.h"
 #include "model/types/job_queues.h"
+#include "model/types/mail_events.h"
 #include "model/types/pauses.h"
+#include "slurm/cluster_name.h"
 #include "slurm/display/array_ids.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/job_times.h"
@@ -215,6 +217,8 @@ std::optional<double> billing_of(const JobRow& row) {
 
 const char* mail_type_of(const JobOptions& options) {
   if (options.mail.empty()) return "";
+  if ((options.mail_events & kNoMailAtEnd) != 0)
+    return (options.mail_events & kMailAtStart) != 0 ? "BEGIN" : "REQUEUE";
   return options.notify_failure_only ? "FAIL" : "END";
 }
 
@@ -272,7 +276,7 @@ const Table<JobRow>& job_table() {
           {"account", AS_TEXT(row.job.spec.account.get())},
           {"qos", AS_TEXT(qos_text(row.job))},
           {"partition", AS_TEXT(queues_text(row.job))},
-          {"cluster", AS_TEXT(row.facts->cluster)},
+          {"cluster", AS_TEXT(cluster_name())},
           {"resv_name", AS_TEXT(row.job.spec.options->reservation)},
           {"comment", AS_TEXT(row.job.spec.comment.get())},
           {"admin_comment", AS_TEXT(row.job.spec.options->admin_comment)},
@@ -415,7 +419,7 @@ const Table<JobRow>& step_table() {
           {"name", AS_TEXT(row.job.spec.name)},
           {"array/job_id", AS_INTEGER(place_of(row.job).array)},
           {"array/task_id", AS_INTEGER(step_task_index(row.job))},
-          {"cluster", AS_TEXT(row.facts->cluster)},
+          {"cluster", AS_TEXT(cluster_name())},
           {"partition", AS_TEXT(row.job.spec.queue)},
           {"user", AS_TEXT(row.job.spec.user)},
           {"state", AS_TEXTS(state_flags(row.job))},
@@ -522,6 +526,7 @@ struct AccountedJob : JobRow {
 
 // As in sacct, only the steps of a job that was stopped show the signal.
 Exit accounted_exit(const Job& job) {
+  if (job.state == JobState::kKilled && job.why == Why::kDeadline) return {1, 0};
   const bool stopped = job.state == JobState::kKilled || job.state == JobState::kTimeout;
   return stopped ? Exit() : exit_of(job);
 }
@@ -609,7 +614,7 @@ const Table<AccountedJob>& accounted_job_table() {
           {"user association/user", AS_TEXT(row.job.spec.user)},
           {"group", AS_TEXT(group_text(row.job))},
           {"account association/account", AS_TEXT(row.job.spec.account.get())},
-          {"cluster association/cluster", AS_TEXT(row.facts->cluster)},
+          {"cluster association/cluster", AS_TEXT(cluster_name())},
           {"partition", AS_TEXT(queues_text(row.job))},
           {"qos", AS_TEXT(qos_text(row.job))},
           {"reservation/name", AS_TEXT(row.job.spec.options->reservation)},

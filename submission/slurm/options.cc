@@ -46,7 +46,7 @@ constexpr Row kHostRows[] = {
     {kAll, {"reservation", 0, kNeeded, kHonoured, "RESERVATION", "run in this reservation"}},
     {kAll,
      {"clusters", 'M', kNeeded, kHonoured, "CLUSTERS",
-      "only sets the cluster name that sbatch prints, because XCE has just one cluster"}},
+      "fail unless this is the cluster's name"}},
     {kAll, {"cluster-constraint", 0, kNeeded, kHarmless, "", "XCE has only one cluster"}},
     {kAll, {"cluster", 0, kNeeded, kSpelling, "", "clusters"}},
     {kAll,
@@ -314,7 +314,7 @@ constexpr Row kFileRows[] = {
     {kBatch, {"ignore-pbs", 0, kNo, kHonoured, "IGNORE_PBS", "skip #PBS and #BSUB lines"}},
     {kAll,
      {"mail-type", 0, kNeeded, kHonoured, "",
-      "send an email when the job ends; accepts END, FAIL or ALL"}},
+      "when to send an email: BEGIN, END, FAIL, REQUEUE or ALL"}},
     {kAll, {"mail-user", 0, kNeeded, kHonoured, "", "recipient of the email (default: you)"}},
 };
 
@@ -449,7 +449,7 @@ std::vector<Option> scancel_options() {
   return {
       {"account", 'A', kNeeded, kHonoured, "ACCOUNT", "only jobs of this account"},
       {"batch", 'b', kNo, kHonoured, "BATCH", "signal only the batch script"},
-      {"clusters", 'M', kNeeded, Effect::kWarned, "", "XCE has only one cluster", "xce,all"},
+      {"clusters", 'M', kNeeded, kHonoured, "", "fail unless this is the cluster's name"},
       {"cron", 'c', kNo, kHarmless, "", "the jobs of a crontab can always be cancelled"},
       {"ctld", 0, kNo, kHarmless, "", "signals are always sent through the controllers"},
       {"full", 'f', kNo, kHonoured, "FULL", "signal the batch script and its steps"},

@@ -20,6 +20,7 @@
 #include "frontend/text/slurm_keys.h"
 #include "model/configuration/record_name.h"
 #include "model/text/parse.h"
+#include "model/types/cluster_name.h"
 
 namespace xce::cli {
 namespace {
@@ -416,7 +417,11 @@ void SlurmImport::take_global(const Setting& setting) {
   globals_.push_back(setting);
   if (same_word(key, "SelectType") && same_word(setting.value, kWholeHosts))
     return report_.add(kMade, text_of(setting), "each queue gives whole hosts");
-  if (same_word(key, "ClusterName")) cluster_name_ = absl::AsciiStrToLower(setting.value);
+  if (same_word(key, "ClusterName")) {
+    cluster_name_ = absl::AsciiStrToLower(setting.value);
+    if (is_cluster_name(cluster_name_))
+      return report_.add(kMade, text_of(setting), "the cluster's name");
+  }
   if (same_word(key, "MaxMemPerNode")) cluster_defaults_.push_back(setting);  // each queue refuses it
   if (take_several_programs(setting) || report_unconverted("", setting, &report_) ||
       priorities_.take(setting) || power_.take_global(setting))

@@ -70,6 +70,8 @@ def running(built: Path, directory: Path) -> Iterator[Cluster]:
     _link_programs(built, directory / "bin")
     (directory / ".curlrc").write_text(CURLRC)
     history.unpack(history.LAST, directory, "examples")
+    overtime = directory / "examples/overtime.sh"  # the changelog's upgrade step for --time
+    overtime.write_text(overtime.read_text().replace("--time 1\n", "--time 1s\n"))
     env = {"PATH": f"{directory}/bin:/usr/bin:/bin", "HOME": str(directory), "LANG": "C.UTF-8"}
     launcher = Launcher(directory, built, env)
     launcher.env["XCE_MASTERS"] = launcher.masters

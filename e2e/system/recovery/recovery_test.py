@@ -140,7 +140,7 @@ class LostHostTest(SiteTest):
         plain = self.start_on("n1 n3", "--no-requeue", BEAT)
         survivor = self.start_on("n1 n3", "--no-kill", "until [ -e end ]; do sleep .1; done")
         cancelled = self.start_on("n3 n4", "", "sleep 1000")
-        limited = self.submit("--hosts n3 --time 8", "sleep 1000")
+        limited = self.submit("--hosts n3 --time 8s", "sleep 1000")
         self.reaches(limited, "RUNNING")
         self.faults.power_off("n3")
         run("scancel", cancelled)

@@ -30,10 +30,10 @@ def a_list_of_tasks_costs_few_requests(folder: pathlib.Path) -> None:
 
 def an_outcome_of_an_unknown_job_is_refused(folder: pathlib.Path) -> None:
     array = submit(folder, "-H -a 1-2 --wrap true")
-    for wanted in ("afterok:424242", "afternotok:424242", f"afterok:{array}_1:{array}_9"):
+    for wanted in ("afterok:424242", "afterany:424242", f"afterok:{array}_1:{array}_9"):
         refusal = "submission failed: Job dependency problem$"
         expect_match(folder, f"sbatch -d {wanted} --wrap true", refusal, code=1)
-    job = submit(folder, f"-H -d afterany:424242,afterok:{array}_2 --wrap true")
+    job = submit(folder, f"-H -d afterok:{array}_2 --wrap true")
     update = f"scontrol update jobid={job} dependency=afterok:424242"
     expect_match(folder, update, "Job dependency problem", code=1)
 
@@ -160,7 +160,7 @@ def a_selector_that_is_not_understood_changes_nothing(folder: pathlib.Path) -> N
     expect(folder, f"squeue -h -j {job} -o '%T %k'; {step}", f"RUNNING (null)\n{job}.0")
     cases.sh(f"scancel -u 0 {job}.0", folder)
     eventually(folder, step, "")
-    expect_match(folder, f"scancel -M other {job}", "warning: --clusters has no effect")
+    expect_match(folder, f"scancel -M other {job}", "No cluster 'other' known", code=1)
 
 
 def no_word_is_dropped_silently(folder: pathlib.Path) -> None:
