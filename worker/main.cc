@@ -15,6 +15,7 @@
 #include <atomic>
 #include <cerrno>
 #include <chrono>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <memory>
@@ -171,6 +172,13 @@ bool choose_users(const Options& options, JobSettings* settings) {
         "USER, or enable TLS (--tls-ca, --tls-cert, --tls-key) to run each job as its submitter. "
         "On a machine that nobody else uses, --jobs-as-root overrides this check");
     return false;
+  } else if (tls) {
+    const auto own = call_within(std::chrono::seconds(kNameServicesS), [] {
+      return look_up_user(geteuid(), getegid());
+    });
+    const bool has_name = own && own->ok() && !(*own)->name.empty();
+    settings->only_user = has_name ? (*own)->name : absl::StrCat(geteuid());  // as in libxce
+    spdlog::info("running without root: this host gets only the jobs of {}", settings->only_user);
   }
   return true;
 }
@@ -184,6 +192,14 @@ std::string closed_on_the_way(const std::string& path) {
     if (stat(part.c_str(), &st) == 0 && (st.st_mode & S_IXOTH) == 0) return part;
     if (slash == std::string::npos) return "";
   }
+}
+
+// The worker's own TMPDIR, if the users of its jobs can reach it.
+std::string parent_of_job_tmp(bool other_users) {
+  const char* const own = std::getenv("TMPDIR");
+  const bool usable = own != nullptr && own[0] == '/' && access(own, W_OK) == 0 &&
+                      (!other_users || closed_on_the_way(own).empty());
+  return usable ? own : "/tmp";
 }
 
 std::string gpu_faults_dir(const Options& options) { return options.data_dir + "/gpu_faults"; }
@@ -268,6 +284,7 @@ int prepare(Options* options, JobSettings* settings) {
   }
   if (!choose_pam(*options, settings) || !choose_programs(options)) return 2;
   const bool other_users = settings->all_as.has_value() || settings->submitters != nullptr;
+  settings->tmp_parent = parent_of_job_tmp(other_users);
   const std::string closed = other_users ? closed_on_the_way(options->data_dir) : "";
   if (!closed.empty())
     spdlog::warn(
@@ -335,7 +352,6 @@ int run(Options options) {
   for_supervisor.shepherd_binary = absolute(options.shepherd);
   for_supervisor.jobs = settings;
   for_supervisor.health.min_free_mb = options.min_free_mb;
-  for_supervisor.health.max_launch_failures = options.max_launch_failures;
   for_supervisor.site = {options.prolog, options.epilog, options.health_check,
                          int64_t{options.site_timeout_s} * 1000};
   for_supervisor.site.prolog_at_placement = options.prolog_at_placement;
@@ -360,6 +376,7 @@ int run(Options options) {
   for_connector.host = host_attrs(options, *worker, processors.get());
   for_connector.host.data_dir_id = *directory;
   for_connector.host.enforces = *limits;
+  for_connector.host.only_user = settings.only_user;
   ContainerRuntimeWatch container_runtime(options.container_runtime);
   std::string ip_address = options.address;
   for_connector.devices = [&](HostAttrs* host) {

@@ -213,10 +213,6 @@ ParsedOptions parse_options(int argc, char** argv) {
   app.add_option("--private-tmp", o.private_tmp,
                  "give each job its own /tmp and /dev/shm, stored below this directory and removed "
                  "when the job ends; requires root");
-  app.add_option("--max-launch-failures", o.max_launch_failures,
-                 "drain the host for five minutes if this many jobs in a row fail to start, unless "
-                 "they all belong to one user; 0 disables the check")
-      ->capture_default_str();
   app.add_flag(
       "--limit-cpus,!--no-limit-cpus", o.limit_cpus,
       "limit each job to the CPUs that it requested, if cgroups are available (on by default)");

@@ -34,7 +34,6 @@ struct Options {
   std::string visible_devices = "numbers";
   std::string pam;  // service of a session around each job, or the path of its file
   uint64_t min_free_mb = 32;
-  uint32_t max_launch_failures = 5;
   std::string log_level = "info";
   std::string log_format = "auto";
   std::string tls_ca, tls_cert, tls_key;

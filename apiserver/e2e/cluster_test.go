@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"os/user"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -131,6 +132,8 @@ func (c *cluster) startWorker(flags ...string) *exec.Cmd {
 	flags = append(flags, "--peers", c.masters, "--name", "host1", "--data-dir", filepath.Join(c.dir, "worker"))
 	if os.Geteuid() == 0 {
 		flags = append(flags, "--jobs-as-root")
+	} else if own, err := user.Current(); err == nil {
+		flags = append(flags, "--jobs-as", own.Username)
 	}
 	worker := c.start("worker", "worker/xcecd", flags...)
 	c.t.Cleanup(func() { kill(worker) })

@@ -1,5 +1,6 @@
 #include "e2e/framework/cluster.h"
 
+#include <pwd.h>
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -366,6 +367,8 @@ absl::Status Cluster::start_worker(int i) {
   const bool as_submitters =
       std::count(options_.worker_args.begin(), options_.worker_args.end(), "--min-uid") != 0;
   if (geteuid() == 0 && !as_submitters) argv.push_back("--jobs-as-root");
+  const passwd* const own = geteuid() == 0 ? nullptr : getpwuid(geteuid());
+  if (own != nullptr && !as_submitters) argv.push_back(absl::StrCat("--jobs-as=", own->pw_name));
   argv.insert(argv.end(), options_.worker_args.begin(), options_.worker_args.end());
   if (!options_.hosts.empty()) {
     const std::vector<std::string>& own = options_.hosts[i].args;

@@ -21,6 +21,7 @@
 #include "submission/hetjob/step_parts.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/host_choice.h"
+#include "worker/agent/default_variables.h"
 #include "worker/agent/former_jobs.h"
 #include "worker/agent/request_variables.h"
 #include "worker/lifecycle/orders.h"
@@ -144,6 +145,7 @@ CodedText refusal(const JobSettings& settings, const std::string& host, const Jo
     return code::kRootRefusedByHost(host, spec.user, spec.uid);
   if (spec.uid != 0 && spec.uid < settings.min_uid)
     return code::kUidBelowHostMinimum(host, spec.user, spec.uid, settings.min_uid);
+  if (user.gid != spec.gid) return code::kGroupMissingOnHost(host, spec.user, spec.gid);
   return {};
 }
 
@@ -161,6 +163,7 @@ ShepherdSpec JobStore::spec_of(const Job& job, const std::optional<UserOnHost>& 
   to.body = nullptr;
   if (const auto part = to.step ? hetjob::step_part_on(*to.step, host_) : std::nullopt)
     hetjob::unpack_step_part(*part, &spec.args, &spec.env, &to.work_dir);
+  drop_inherited_defaults(&spec.env);
   refresh_request_variables(job.spec, &spec.env);
   if (!settings_.worker_tag.empty())
     set_variable(&spec.env, kWorkerTagVariable, settings_.worker_tag);
@@ -184,7 +187,8 @@ ShepherdSpec JobStore::spec_of(const Job& job, const std::optional<UserOnHost>& 
     spec.job.array_id = to.step->array_id;
     spec.job.array_index = to.step->array_index;
   }
-  add_missing(&spec.env, "OMP_NUM_THREADS", absl::StrCat(std::max(to.cpus / tasks, 1u)));
+  if (!to.options->slurm)  // Slurm does not set it
+    set_default("OMP_NUM_THREADS", absl::StrCat(std::max(to.cpus / tasks, 1u)), &spec.env);
   spec.run_as = user.has_value();
   if (spec.run_as) {
     spec.uid = user->uid;

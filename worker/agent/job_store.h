@@ -33,6 +33,7 @@ struct JobSettings {
   GpuNames gpu_names = GpuNames::kNumbers;
   bool isolates_gpus = false;                 // the kernel can close devices to a job
   std::string private_tmp;                    // parent of the jobs' private directories; "": none
+  std::string tmp_parent = "/tmp";            // of the jobs' TMPDIRs, without private_tmp
   std::shared_ptr<GpuInventory> gpus;         // null: none
   std::string container_runtime, container_dir;
   uint32_t processes_per_extra_cpu = 0;  // added to max_processes for each CPU after the first
@@ -42,6 +43,7 @@ struct JobSettings {
   // as this process.
   std::shared_ptr<UserDirectory> submitters;
   std::optional<UserOnHost> all_as;
+  std::string only_user;         // with neither: the one submitter whose jobs run; "": any
   uint32_t min_uid = 1000;       // of submitters, but for root
   bool allow_root_jobs = false;  // of submitters
 };

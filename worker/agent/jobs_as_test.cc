@@ -50,7 +50,7 @@ class JobsAs : public AgentTest {
   std::atomic<bool> hang_{false}, fail_{false};
 };
 
-TEST_F(JobsAs, WhoIsRefusedIsToldWhyAndNotSentElsewhere) {
+TEST_F(JobsAs, WhoIsRefusedIsToldWhy) {
   dispatch(17, "carl", 3000);
   EXPECT_TRUE(reaches(17, JobState::kFailed));
   EXPECT_NE(message(17).find("belongs to bob"), std::string::npos) << message(17);
@@ -63,6 +63,7 @@ TEST_F(JobsAs, RootIsRefusedUnlessAllowed) {
   JobSettings settings;
   JobSpec spec;
   spec.user = "root";
+  spec.gid = getegid();
   EXPECT_NE(refusal(settings, "n1", spec, person(0, "root")).text().find("--allow-root-jobs"),
             std::string::npos);
   settings.allow_root_jobs = true;
@@ -70,6 +71,14 @@ TEST_F(JobsAs, RootIsRefusedUnlessAllowed) {
   EXPECT_NE(
       refusal(settings, "n1", spec, person(0, "")).text().find("no user on the host has this UID"),
       std::string::npos);
+}
+
+TEST_F(JobsAs, AJobIsRefusedWithoutItsGroup) {
+  JobSpec spec;
+  spec.user = "bob";
+  spec.uid = 3000;
+  spec.gid = getegid() + 1;
+  EXPECT_EQ(refusal({}, "n1", spec, person(3000, "bob")).code(), "group_missing_on_host");
 }
 
 class JobsInPam : public JobsAs {

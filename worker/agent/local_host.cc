@@ -24,7 +24,10 @@
 #include "model/codes/devices.h"
 #include "model/codes/worker.h"
 #include "model/container/running_container.h"
+#include "worker/agent/default_variables.h"
 #include "worker/agent/gpu_cores.h"
+#include "worker/agent/job_tmp.h"
+#include "worker/agent/launch_probe.h"
 #include "worker/agent/launcher_client.h"
 #include "worker/agent/private_tmp.h"
 #include "worker/common/process_tree.h"
@@ -49,7 +52,9 @@ class LocalHost final : public JobHost {
         store_(options.data_dir, options.host, options.jobs),
         launcher_(options.shepherd_binary, options.data_dir, options.jobs.launcher_cgroups),
         site_(options.site, options.data_dir),
-        private_tmp_(options.jobs.private_tmp) {}
+        private_tmp_(options.jobs.private_tmp),
+        job_tmp_(options.jobs.tmp_parent, options.data_dir + "/tmp"),
+        probe_(options.jobs, options.host) {}
   LocalHost(const LocalHost&) = delete;
   LocalHost& operator=(const LocalHost&) = delete;
   ~LocalHost() override { set_news_handler(nullptr); }
@@ -74,6 +79,10 @@ class LocalHost final : public JobHost {
   absl::Status write_lease(const Lease& lease) override;
 
   Preparation prepare(const Launch& launch, Key job, HeldResources held) override;
+  void watch_failed_launch(const JobSpec& job, const CodedText& error) override {
+    probe_.watch(job, error);
+  }
+  bool take_launch_repair() override { return probe_.take_repair(); }
   void set_cluster_id(uint64_t id) override { cluster_id_ = id; }
   void release(Key key) override;
   void remove(Key key) override {
@@ -89,7 +98,10 @@ class LocalHost final : public JobHost {
 
   std::vector<PreparedJob> restore_prologs() override;
   std::vector<PreparedJob> restore_private_tmp() override;
-  void remove_private_tmp(Key job) override { private_tmp_.remove(job); }
+  void remove_private_tmp(Key job) override {
+    private_tmp_.remove(job);
+    job_tmp_.remove(job);
+  }
   void restore_binding(Key key, const ShepherdSpec& spec) override;
 
   absl::Status ask_for_shepherd(Key key) override { return launcher_.ask(key); }
@@ -129,12 +141,15 @@ class LocalHost final : public JobHost {
   Preparation find_user(const JobSpec& spec, std::optional<UserOnHost>* user) const;
   void bind(Key key, Key job, const std::set<Key>* lenders, ShepherdSpec* spec) const;
   void set_founder(std::vector<std::string>* env);
+  absl::Status prepare_tmp(const PreparedJob& job, ShepherdSpec* spec);
 
   const Supervisor::Options options_;
   JobStore store_;
   LauncherClient launcher_;
   Site site_;
   PrivateTmp private_tmp_;
+  JobTmp job_tmp_;
+  LaunchProbe probe_;
   ImexDevices imex_;
   const UniqueFd epoll_{epoll_create1(EPOLL_CLOEXEC)};
   const UniqueFd wake_{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
@@ -259,6 +274,8 @@ absl::Status LocalHost::write_lease(const Lease& lease) {
 
 Preparation LocalHost::find_user(const JobSpec& spec, std::optional<UserOnHost>* user) const {
   *user = options_.jobs.all_as;
+  if (const std::string& only = options_.jobs.only_user; !only.empty() && spec.user != only)
+    return {Preparation::Result::kRefused, code::kHostIsForOneUser(options_.host, only)};
   if (options_.jobs.submitters == nullptr) return {};
   const auto found = options_.jobs.submitters->find(spec.uid, spec.gid);
   if (!found) return {Preparation::Result::kWait};
@@ -267,8 +284,7 @@ Preparation LocalHost::find_user(const JobSpec& spec, std::optional<UserOnHost>*
   *user = **found;
   CodedText refused = refusal(options_.jobs, options_.host, spec, **user);
   if (refused.empty()) return {};
-  return {(*user)->name.empty() ? Preparation::Result::kUnknownUser : Preparation::Result::kRefused,
-          std::move(refused)};
+  return {Preparation::Result::kRefused, std::move(refused)};
 }
 
 // A job runs near its GPUs. A step runs on its job's CPUs, or on its own share of them.
@@ -298,6 +314,18 @@ void LocalHost::set_founder(std::vector<std::string>* env) {
     env->push_back(absl::StrCat(prefix, membership_.founder_id));
 }
 
+absl::Status LocalHost::prepare_tmp(const PreparedJob& job, ShepherdSpec* spec) {
+  spec->private_tmp = private_tmp_.dir(job.job);
+  if (!spec->private_tmp.empty()) {
+    set_default("TMPDIR", "/tmp", &spec->env);
+    return private_tmp_.create(job.job, job.script_is_elsewhere);
+  }
+  if (has_variable(spec->env, "TMPDIR")) return absl::OkStatus();
+  const absl::StatusOr<std::string> directory = job_tmp_.create(job, *spec);
+  if (directory.ok()) set_default("TMPDIR", *directory, &spec->env);
+  return directory.status();
+}
+
 Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held) {
   std::optional<UserOnHost> user;
   if (Preparation found = find_user(launch.job.spec, &user);
@@ -318,9 +346,8 @@ Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held
   spec.cluster_id = cluster_id_;
   set_founder(&spec.env);
   spec.must_isolate_gpus = options_.jobs.isolates_gpus;
-  spec.private_tmp = private_tmp_.dir(job);
   const std::vector<std::string> hosts = hosts_of(launch.job);
-  absl::Status status = private_tmp_.create(job, !hosts.empty() && hosts.front() != options_.host);
+  absl::Status status = prepare_tmp({job, !hosts.empty() && hosts.front() != options_.host}, &spec);
   const bool offers_imex = options_.jobs.gpus && options_.jobs.gpus->hardware().imex_channels != 0;
   if (status.ok()) status = imex_.prepare(launch.key, offers_imex, &spec);
   const auto& body = launch.job.spec.body;
@@ -337,7 +364,7 @@ void LocalHost::describe(const Job& job) {
 
 void LocalHost::release(Key key) {
   if (options_.processors != nullptr) options_.processors->give_back(key);
-  private_tmp_.remove(key);
+  remove_private_tmp(key);
   imex_.release(key);
   site_.leave(key);
 }
@@ -350,7 +377,7 @@ std::vector<PreparedJob> LocalHost::restore_prologs() {
 }
 
 std::vector<PreparedJob> LocalHost::restore_private_tmp() {
-  std::vector<PreparedJob> jobs;
+  std::vector<PreparedJob> jobs = job_tmp_.scan();
   for (const PrivateTmp::Entry& entry : private_tmp_.scan())
     jobs.push_back({entry.job, entry.script_is_elsewhere});
   return jobs;

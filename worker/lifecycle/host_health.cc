@@ -36,19 +36,4 @@ void HostHealth::failed(CodedText why, int64_t now_ms) {
   if (!full_) fault_ = failure_;
 }
 
-void HostHealth::launch_failed(const std::string& user, uint64_t job, int64_t now_ms) {
-  if (options_.max_launch_failures == 0) return;
-  failed_users_.insert(user);
-  if (++launch_failures_ < options_.max_launch_failures || failed_users_.size() < 2) return;
-  // Every user can read the drain reason, so it does not quote the job's own error.
-  failed(code::kRepeatedLaunchFailures(launch_failures_, failed_users_.size(), job), now_ms);
-  failure_until_ms_ = now_ms + options_.launch_failure_drain_ms;
-  launch_succeeded();  // counts from zero after the drain
-}
-
-void HostHealth::launch_succeeded() {
-  launch_failures_ = 0;
-  failed_users_.clear();
-}
-
 }  // namespace xce::worker

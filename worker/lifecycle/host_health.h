@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <set>
 #include <string>
 
 #include "model/types/coded_text.h"
@@ -20,8 +19,6 @@ class HostHealth {
     int64_t retry_ms = 10000;   // after a failure that nothing can be measured of
     // Free MiB for this process in the file system of a path. Required.
     std::function<uint64_t(const std::string&)> free_mb;
-    uint32_t max_launch_failures = 5;  // in a row; 0: any number
-    int64_t launch_failure_drain_ms = int64_t{5} * 60 * 1000;
   };
 
   HostHealth(std::string data_dir, Options options);
@@ -36,11 +33,6 @@ class HostHealth {
   bool prevents_launch(bool is_step) const;
   // Something that every job needs has failed: `why`.
   void failed(CodedText why, int64_t now_ms);
-  // A job of `user` could not start, for a reason that may be the job's or the host's. A series of
-  // such failures is the host's fault only if it affects several users: one user's mistake in a
-  // large array must not drain the cluster.
-  void launch_failed(const std::string& user, uint64_t job, int64_t now_ms);
-  void launch_succeeded();
 
  private:
   const std::string data_dir_;
@@ -48,8 +40,6 @@ class HostHealth {
   CodedText fault_, failure_;
   int64_t failure_until_ms_ = 0;
   bool full_ = false;
-  uint64_t launch_failures_ = 0;        // since the last job that started
-  std::set<std::string> failed_users_;  // of those jobs
 };
 
 }  // namespace xce::worker

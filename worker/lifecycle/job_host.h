@@ -54,13 +54,12 @@ struct Preparation {
     kHostFault,    // the host cannot start any job
     kDeviceFault,  // a device that was assigned to this job is missing or faulty
     kRefused,      // the host does not run jobs of this user
-    kUnknownUser,  // likewise, but the host's user lookup may be at fault
   };
   Result result = Result::kReady;
   CodedText message = {};
 };
 
-// A job for which an earlier worker process ran the prolog or made a private /tmp.
+// A job for which an earlier worker process ran the prolog or made a temporary directory.
 struct PreparedJob {
   Key job;
   bool script_is_elsewhere = false;
@@ -99,6 +98,10 @@ class JobHost : public SitePrograms {
   // Does all that precedes the shepherd: user lookup, prolog, CPU binding, the job's directory.
   // `job` is the attempt itself, or the job of a step.
   virtual Preparation prepare(const Launch& launch, Key job, HeldResources held) = 0;
+  // The job could not start. take_launch_repair() is called at regular intervals, and returns true
+  // once when what such a job lacked is available again.
+  virtual void watch_failed_launch(const JobSpec& /*job*/, const CodedText& /*error*/) {}
+  virtual bool take_launch_repair() { return false; }
   // For the environment of the jobs that are prepared from now on.
   virtual void set_cluster_id(uint64_t /*id*/) {}
   // Undoes prepare(), except for the directory.

@@ -54,6 +54,10 @@ std::vector<CodedText> SiteReports::report() {
   return messages;
 }
 
+void SiteReports::report_launch_repair() {
+  journal_->add_report(site_report(SiteEvent::kLaunchesRepaired, {}));
+}
+
 CodedText SiteReports::prolog_failure(Key job) const {
   for (const Report& each : failures_)
     if (each.site_event == SiteEvent::kPrologFailed && Key{each.site_job, each.attempt} == job)

@@ -32,6 +32,8 @@ class SiteReports {
   void await_epilog(Key job) { awaited_.insert(job); }
   // Adds what has happened to the journal, and returns the new failures.
   std::vector<CodedText> report();
+  // What a failed launch lacked is available again.
+  void report_launch_repair();
 
   // Why the prolog of this attempt has just failed, or nothing.
   CodedText prolog_failure(Key job) const;

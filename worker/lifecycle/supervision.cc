@@ -349,8 +349,7 @@ void Supervision::launch(const Launch& launch) {
       return defer_or_give_back(launch);
     case Preparation::Result::kDeviceFault:
       return give_back(launch.key, clocks_->wall_ms(), prepared.message);
-    case Preparation::Result::kUnknownUser: launch_failed(launch.job); break;
-    case Preparation::Result::kRefused: break;
+    case Preparation::Result::kRefused: launch_failed(launch.job, prepared.message); break;
   }
   step(Exited{
       launch.key, clocks_->wall_ms(), JobState::kFailed, 1, 0, {}, prepared.message, Why::kLaunch});
@@ -468,10 +467,11 @@ void Supervision::host_failed(const CodedText& why) {
   look_at_health();
 }
 
-void Supervision::launch_failed(const Job& job) {
-  if (job.spec.step != nullptr) return;  // no queued job is lost
-  health_.launch_failed(job.spec.user, job.id, clocks_->monotonic_ms());
-  look_at_health();
+void Supervision::launch_failed(const Job& job, const CodedText& error) {
+  if (job.spec.step != nullptr) return;  // only jobs are tried elsewhere
+  daemon_->log(Severity::kWarning,
+               absl::StrCat("job ", job.id, " could not start: ", error.text()));
+  host_->watch_failed_launch(job.spec, error);
 }
 
 // ---- what the shepherds do ----------------------------------------------------------------------
@@ -504,7 +504,6 @@ void Supervision::look_at(Key key, bool dead) {
   const Status status = host_->read_status(key);
   if (status.started && !track.started) {
     track.started = true;
-    health_.launch_succeeded();
     step(Started{key, status.started->time_ms, status.started->stdout_file,
                  status.started->stderr_file, status.started->output_start()});
   }
@@ -534,6 +533,7 @@ void Supervision::look_at_all() {
     daemon_->log(Severity::kError, "the job launcher process was not responding and was killed");
   look_at_health();
   if (health_.fault().empty()) journal_->keep_reserve();
+  if (host_->take_launch_repair()) site_reports_.report_launch_repair();
   launch_deferred();  // a user lookup may have timed out
   for (const Key key : alive()) {
     begin_watching(key);
@@ -551,7 +551,7 @@ void Supervision::exited(Key key, const StatusExit& exit, bool started) {
     return give_back(key, exit.time_ms, exit.message);
   }
   if (!started && event.why == Why::kLaunch) {
-    if (const auto spec = host_->read_spec(key); spec.ok()) launch_failed(spec->job);
+    if (const auto spec = host_->read_spec(key); spec.ok()) launch_failed(spec->job, exit.message);
   }
   if (!host_->survivors_fault().empty()) look_at_health();  // before its resources become free
   step(event);
@@ -612,6 +612,9 @@ void Supervision::adopt_jobs() {
     handled.insert(key);
     Found found{key, Phase::kEnded, false, false, report.stdout_file, report.stderr_file};
     if (report.inherited) found.cluster_id = kEarlierCluster;
+    // Nothing watches for this failure's repair any more, so jobs must find out.
+    if (report.why == Why::kLaunch && report.outcome == JobState::kFailed)
+      site_reports_.report_launch_repair();
     step(found);
   }
   for (const Key key : host_->scan()) {

@@ -167,7 +167,7 @@ class Supervision {
   void look_at_health();
   void report_site_events();
   void host_failed(const CodedText& why);
-  void launch_failed(const Job& job);
+  void launch_failed(const Job& job, const CodedText& error);
 
   void begin_watching(Key key);
   void watch(Key key, int32_t shepherd);

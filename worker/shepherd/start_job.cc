@@ -505,13 +505,6 @@ void JobStart::fail(CodedText error, int exit_code) {
   exit_code_ = exit_code;
 }
 
-void JobStart::blame_missing_mount(const std::string& path) {
-  const std::string point = missing_mount(path);
-  if (point.empty()) return;
-  error_ = code::kFileSystemNotMounted(point);
-  host_at_fault_ = true;
-}
-
 void JobStart::allow() {
   allowed_ = true;
   const char leave = 1;
@@ -539,10 +532,6 @@ JobStart::Step JobStart::look() {
     const int no_exec = said.error == ENOENT ? 127 : 126;
     fail(stage_error(spec_, paths_, program_, said), said.stage == kStageExec ? no_exec : 1);
     host_at_fault_ = said.stage == kStageCgroup || said.stage == kStageMounts;
-    if (said.stage == kStageWorkDir) blame_missing_mount(spec_.job.spec.work_dir);
-    if (said.stage == kStageInput) blame_missing_mount(paths_.in);
-    if (said.stage == kStageOutput) blame_missing_mount(paths_.out);
-    if (said.stage == kStageError) blame_missing_mount(paths_.err);
   }
   return Step::kFailed;  // without words: it was ended
 }

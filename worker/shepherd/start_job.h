@@ -99,11 +99,10 @@ class JobStart {
   const Rare<OutputStart>& output_start() const { return output_start_; }
   const CodedText& error() const { return error_; }  // what is wrong and what to do about it
   int exit_code() const { return exit_code_; }  // as of a shell: 126 cannot be run, 127 not found
-  bool host_at_fault() const { return host_at_fault_; }  // another host could run the job
+  bool host_at_fault() const { return host_at_fault_; }  // every job would fail here
 
  private:
   void fail(CodedText error, int exit_code);
-  void blame_missing_mount(const std::string& path);
 
   const ShepherdSpec& spec_;
   const bool asks_;

@@ -132,7 +132,9 @@ def worker(env: dict[str, str], name: str, *flags: str) -> Iterator[None]:
         "--cgroup=none",
         "--config=/dev/null",
         "--log-level=error",
-        *(["--jobs-as-root"] if os.geteuid() == 0 else []),
+        "--jobs-as-root"
+        if os.geteuid() == 0
+        else f"--jobs-as={pwd.getpwuid(os.geteuid()).pw_name}",
         *flags,
     ]
     with subprocess.Popen(command, env=env, stdin=subprocess.DEVNULL) as process:

@@ -17,30 +17,12 @@ def cgroup_failure(host: Host) -> None:
     expect_in(f"/job.{job_id}.", host.output(job_id))
 
 
-def missing_mount(host: Host) -> None:
-    """A job whose file system is not mounted waits instead of failing, and the host drains."""
-    host.configure()
-    host.sh("mkdir -p /data; echo 'tmpfs /data tmpfs nofail,mode=1777' >> /etc/fstab")
-    try:
-        job_id = host.submit("true", "-D /data")
-        host.expect_waiting_because(job_id, "/data is listed")
-        host.sh("mount /data")
-        expect(host.ended(job_id)["state"], "COMPLETED")
-    finally:
-        host.sh("sed -i '\\# /data #d' /etc/fstab; umount --lazy /data || true")
-
-
 def launch_failures(host: Host) -> None:
-    """The host drains when jobs of several users keep failing at launch, but not for one user."""
-    host.configure(max_launch_failures=2)
-    for _ in range(2):
-        expect(host.ended(host.submit("true", "-D /absent"))["state"], "FAILED")
+    """Jobs that no other host could run fail at launch, and drain nothing."""
+    host.configure()
+    for user in ("ann", "bob"):
+        expect(host.ended(host.submit("true", "-D /absent", user=user))["state"], "FAILED")
     expect(host.record()["state"], "UP")
-    host.ended(host.submit("true", "-D /absent", user="bob"))
-    job_id = host.submit("true")
-    host.expect_waiting_because(job_id, "3 consecutive jobs from 2 users")
-    host.sh("systemctl restart xce-worker")
-    expect(host.ended(job_id)["state"], "COMPLETED")
 
 
 def failed_unit(host: Host) -> None:

@@ -52,7 +52,6 @@ ALL: list[Check] = [
     isolation_checks.missing_controller,
     ssh_checks.ssh_login,
     fault_checks.cgroup_failure,
-    fault_checks.missing_mount,
     fault_checks.launch_failures,
     fault_checks.failed_unit,
     fault_checks.journal,

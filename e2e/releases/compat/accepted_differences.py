@@ -19,6 +19,7 @@ class Difference:
 
 
 DIFFERENCES = [
+    Difference("^xcecd --help", "^--max-launch-failures", "`--max-launch-failures` is gone"),
     Difference("^xce cluster compatibility", "", "`xce cluster compatibility` are gone"),
     Difference("^xce_controller --help", "^--initial-(base|compat)", "`--initial-base-release`"),
     Difference("", r"\.(compatibility|base_release)\b", "no `base_release` and `compatibility`"),

@@ -150,7 +150,7 @@ class ClusterTest(unittest.TestCase):
     @classmethod
     def start_worker(cls, name: str, *args: str) -> subprocess.Popen[bytes]:
         """Starts a worker and waits until its host is up."""
-        size = ["--memory-mb=16384", "--max-launch-failures=0"]
+        size = ["--memory-mb=16384"]
         if not any(arg.startswith("--cpus=") for arg in args):
             size.append("--cpus=8")
         worker = cls.start(

@@ -165,6 +165,8 @@ def _read_log(text: str) -> Answer:
                 if host and task["HOSTNAME"] == host
                 else re.sub(r"^n\d$", "other", task["HOSTNAME"])
             )
+            # XCE gives each job a directory of its own where Slurm names /tmp.
+            task["TMPDIR"] = re.sub(r".*/xce-\d+-\w{6}$", "/tmp", task["TMPDIR"])
             task["rank_gap"] = (
                 "" if task.pop("SLURM_PROCID") in ("", str(tasks.index(task)), "0") else "yes"
             )
