@@ -155,7 +155,9 @@ class MessagesTest(ShellTest):
         self.assertEqual(gres, {"gpu": 1, "nic": 1})
 
     def test_a_change_says_that_gpus_per_task_stay(self) -> None:
-        job = self.submit("--hold --tasks 1 --gpus-per-task 1 -- date 2> /dev/null")
+        job = self.submit(
+            "--hold --wait-for-hosts --tasks 1 --gpus-per-task 1 -- date 2> /dev/null"
+        )
         for change in ("--gres none", "--gpus 2"):
             self.assertIn(
                 "keeps the GPUs of --gpus-per-task", self.sh(f"xce modify {job} {change}")

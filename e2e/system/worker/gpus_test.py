@@ -85,7 +85,7 @@ class GpusTest(ClusterTest):
     def test_mig_instances_appear_after_the_worker_has_started(self) -> None:
         self.start_worker("nvidia")
         self.assertEqual(self.host("nvidia")["gres"], {})
-        waiting = self.submit("--gres gpu:1g.20gb:1 -- sleep 600")
+        waiting = self.submit("--wait-for-hosts --gres gpu:1g.20gb:1 -- sleep 600")
         as_root(NVIDIA)
         wait_until("the GPUs", lambda: self.host("nvidia")["gres"])
         self.assertEqual(self.host("nvidia")["gres"], {"gpu:1g.20gb": 4, "gpu:a100": 1})
