@@ -111,4 +111,42 @@ Allowance allowance_to_run(const Pool& pool, int64_t now_ms, uint32_t grace_s) {
   return allowance;
 }
 
+Commitments::Commitments(const Pool& pool, int64_t now_ms)
+    : stop_ms_(int64_t{reserved_seconds(pool, 0)} * 1000) {
+  const PoolStatus status = status_at(pool, now_ms);
+  for (const auto& period : kSpendingPeriods) {
+    const uint64_t limit_micros = pool.*period.limit_micros;
+    if (limit_micros == 0 || pool.price_micros == 0) continue;
+    const auto host_ms_for = [&pool](uint64_t micros) {
+      return absl::int128(micros) * kMsInHour / pool.price_micros;
+    };
+    const uint64_t left_micros = limit_micros - std::min(limit_micros, status.*period.cost_micros);
+    const int64_t renewal_ms = period.around(now_ms).until_ms;
+    periods_.push_back({now_ms, renewal_ms, host_ms_for(left_micros)});
+    periods_.push_back({renewal_ms, period.around(renewal_ms).until_ms, host_ms_for(limit_micros)});
+  }
+}
+
+int64_t Commitments::host_ms_in(const Period& period, int64_t until_ms) const {
+  if (until_ms == 0) return 0;
+  const int64_t stopped_ms = std::min(until_ms, period.until_ms) + stop_ms_;
+  return std::clamp(stopped_ms, period.from_ms, period.until_ms) - period.from_ms;
+}
+
+void Commitments::add(int64_t until_ms) {
+  for (Period& period : periods_) period.left_host_ms -= host_ms_in(period, until_ms);
+}
+
+bool Commitments::are_covered() const {
+  return std::all_of(periods_.begin(), periods_.end(),
+                     [](const Period& period) { return period.left_host_ms >= 0; });
+}
+
+bool Commitments::covers(uint32_t count, int64_t added_ms, int64_t until_ms) const {
+  return std::all_of(periods_.begin(), periods_.end(), [&](const Period& period) {
+    const int64_t more_ms = host_ms_in(period, until_ms) - host_ms_in(period, added_ms);
+    return more_ms <= 0 || absl::int128(more_ms) * count <= period.left_host_ms;
+  });
+}
+
 }  // namespace xce

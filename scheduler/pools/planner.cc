@@ -34,7 +34,7 @@ class PoolPlan {
 
   void run(const std::vector<const Host*>& hosts) {
     if (has_spending_limit(pool_)) {
-      saves_ = must_save(pool_, hosts.size(), now_ms_);
+      saves_ = must_save(view_, pool_, now_ms_);
       if (std::optional<InstanceChange> end = exhaustion_of(view_, pool_, hosts, now_ms_))
         changes_.push_back(*std::move(end));
       has_only_reserve_ = has_only_reserve(pool_, hosts.size(), now_ms_);
@@ -220,6 +220,8 @@ class PoolPlan {
       if (started_ >= room_.hosts) return;
       if (live_count_ >= pool_.min_hosts && spare_count_ >= wanted_spares_) return;
       if (demand_.claimed.count(name) != 0) continue;
+      if (has_spending_limit(pool_) && !pays_for_spares(view_, pool_, started_ + 1, now_ms_))
+        return;
       start(name);
       ++spare_count_;
     }

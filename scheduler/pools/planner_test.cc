@@ -424,14 +424,14 @@ TEST_F(PlannerTest, ReleasesAHostThatItKeepsBeyondTheIdleTime) {
 TEST_F(PlannerTest, StartsWhatItsLimitCoversAndGivesUpAllBeforeTheMoneyRunsOut) {
   // At 1 per second, joining and stopping cost 725, and stopping alone 125.
   Pool& limited = pool("a", 4, 3'600'000'000);
-  limited.monthly_limit_micros = 1'500'000'000;
-  for (const JobId id : {1, 2, 3}) job(id, 4);
+  limited.monthly_limit_micros = 1'600'000'000;
+  for (const JobId id : {1, 2, 3}) job(id, 4).spec.time_limit_s = 10;
   EXPECT_EQ(plan(), "start a-1, start a-2");
   join_all();
   EXPECT_EQ(round().size(), 2U);
   limited.status.hosts = 2;
   limited.status.counted_ms = now_ms;
-  limited.status.month_cost_micros = 1'190'000'000;
+  limited.status.month_cost_micros = 1'290'000'000;
   EXPECT_EQ(plan(), "");
   EXPECT_EQ(coded_reason(3).code(), "waiting_for_pool_limit");
   for (const char* const name : {"a-1", "a-2"})
@@ -448,7 +448,7 @@ TEST_F(PlannerTest, StartsWhatItsLimitCoversAndGivesUpAllBeforeTheMoneyRunsOut) 
 TEST_F(PlannerTest, StopsADrainingSilentHostWithJobsAtTheLimitOrAfterTheJoinTimeout) {
   Pool& limited = pool("a", 1, 3'600'000'000);
   limited.monthly_limit_micros = 1'500'000'000;
-  job(1, 4);
+  job(1, 4).spec.time_limit_s = 10;
   EXPECT_EQ(plan(), "start a-1");
   join_all();
   EXPECT_EQ(round().size(), 1U);
@@ -471,7 +471,6 @@ TEST_F(PlannerTest, StopsADrainingSilentHostWithJobsAtTheLimitOrAfterTheJoinTime
 
 TEST_F(PlannerTest, StopsIdleHostsFirstAndReservesAGracePeriodOnlyForItsOwnHost) {
   Pool& limited = pool("a", 3, 3'600'000'000);
-  limited.monthly_limit_micros = 3'000'000'000;
   limited.min_hosts = 3;
   Recovery slow;
   slow.grace_s = 3600;
@@ -480,6 +479,7 @@ TEST_F(PlannerTest, StopsIdleHostsFirstAndReservesAGracePeriodOnlyForItsOwnHost)
   EXPECT_EQ(plan(), "start a-1, start a-2, start a-3");
   join_all();
   EXPECT_EQ(round().size(), 2U);
+  limited.monthly_limit_micros = 3'000'000'000;
   limited.status.counted_ms = now_ms;
   limited.status.month_cost_micros = 2'000'000'000;
   EXPECT_EQ(plan(), "stop a-3");
@@ -488,6 +488,36 @@ TEST_F(PlannerTest, StopsIdleHostsFirstAndReservesAGracePeriodOnlyForItsOwnHost)
   EXPECT_EQ(plan(), "");
   limited.status.month_cost_micros += 2'000'000;
   EXPECT_EQ(plan(), "exhaust ");
+}
+
+TEST_F(PlannerTest, StartsOnlyJobsWhoseTimeLimitsItsMoneyCovers) {
+  Pool& limited = pool("a", 4, 3'600'000'000);
+  limited.daily_limit_micros = 10'000'000'000;
+  job(1, 4);
+  for (const JobId id : {2, 3}) job(id, 4).spec.time_limit_s = 6000;
+  job(4, 4).spec.time_limit_s = 60;
+  EXPECT_EQ(plan(), "start a-1, start a-2");
+  join_all();
+  EXPECT_EQ(round().size(), 2U);
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(coded_reason(1).code(), "pool_needs_time_limit");
+  EXPECT_EQ(coded_reason(3).code(), "waiting_for_pool_money");
+}
+
+TEST_F(PlannerTest, ARunningHostTakesOnlyJobsThatThePoolCanFinish) {
+  Pool& limited = pool("a", 2, 3'600'000'000);
+  limited.daily_limit_micros = 10'000'000'000;
+  limited.min_hosts = 1;
+  EXPECT_EQ(plan(), "start a-1");
+  join_all();
+  job(1, 1).spec.time_limit_s = 12'000;
+  EXPECT_EQ(round().size(), 0U);
+  EXPECT_EQ(coded_reason(1).code(), "waiting_for_pool_money");
+  // Jobs that share a host share its cost.
+  for (const JobId id : {2, 3}) job(id, 1).spec.time_limit_s = 9500;
+  EXPECT_EQ(round().size(), 2U);
+  limited.min_hosts = 2;
+  EXPECT_EQ(plan(), "") << "a further host would spend what these jobs need";
 }
 
 TEST_F(PlannerTest, SaysThatALimitIsTooLowForAJob) {

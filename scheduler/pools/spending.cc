@@ -4,6 +4,7 @@
 
 #include "model/configuration/pool_spending.h"
 #include "model/types/grace.h"
+#include "scheduler/policy/round/pool_money.h"
 
 namespace xce::sched {
 namespace {
@@ -26,8 +27,15 @@ uint32_t mean_grace_s(const View& view, const Pool& pool, const std::vector<cons
 
 }  // namespace
 
-bool must_save(const Pool& pool, size_t hosts, int64_t now_ms) {
-  return allowance_to_run(pool, now_ms, pool.join_timeout_s * 3 / 4).hosts < hosts;
+bool must_save(const View& view, const Pool& pool, int64_t now_ms) {
+  return !commitments_of(view, pool, now_ms, pool.join_timeout_s * 3 / 4).are_covered();
+}
+
+bool pays_for_spares(const View& view, const Pool& pool, size_t hosts, int64_t now_ms) {
+  const Commitments commitments = commitments_of(view, pool, now_ms, pool.join_timeout_s);
+  return commitments.are_covered() &&
+         commitments.covers(static_cast<uint32_t>(hosts), 0,
+                            now_ms + int64_t{pool.join_timeout_s} * 1000);
 }
 
 bool has_only_reserve(const Pool& pool, size_t hosts, int64_t now_ms) {

@@ -15,7 +15,9 @@
 namespace xce::sched {
 
 // Whether idle hosts must go, so that the busy ones can run for longer. `pool` has its defaults.
-bool must_save(const Pool& pool, size_t hosts, int64_t now_ms);
+bool must_save(const View& view, const Pool& pool, int64_t now_ms);
+// Whether the money covers this many new hosts without a job, beside the running jobs.
+bool pays_for_spares(const View& view, const Pool& pool, size_t hosts, int64_t now_ms);
 // Whether the remaining money covers no more than stopping its hosts.
 bool has_only_reserve(const Pool& pool, size_t hosts, int64_t now_ms);
 

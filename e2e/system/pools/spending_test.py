@@ -29,12 +29,13 @@ class SpendingTest(PoolCase):
             f"#!/bin/sh\ncd {self.cluster.folder}; [ -e hang ] || exit 0; {UNTIL_END}"
         )
         epilog.chmod(0o755)
-        pool = self.add_pool("p", 2, flags=f"--epilog={epilog}", monthly_limit=limit, **QUICK)
+        pool = self.add_pool("p", 2, flags=f"--epilog={epilog}", **QUICK)
         restarts = self.cluster.sbatch(UNTIL_END, "--requeue")
         stubborn = self.cluster.sbatch(f"trap '' TERM; {UNTIL_END}", "--no-requeue")
         for job in (restarts, stubborn):
             self.wait_until_running(job)
         (self.cluster.folder / "hang").touch()
+        pool.modify(f"--monthly-limit={limit}")  # under it, these jobs would not have started
         wait_for("the job is stopped", lambda: self.cluster.job(stubborn)["state"] in FINAL_STATES)
         pool.wait_until_empty()
         self.assertIn("pool p has reached its spending limit", self.cluster.job(stubborn)["reason"])

@@ -10,6 +10,7 @@
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/pool_spending.h"
 #include "scheduler/policy/explain/limit_reason.h"
+#include "scheduler/policy/round/pool_money.h"
 #include "scheduler/policy/view/part_queues.h"
 
 namespace xce::sched {
@@ -145,6 +146,7 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
   const Pool* backing_off = nullptr;
   const Pool* crowded = nullptr;
   const Pool* without_money = nullptr;
+  const Pool* committed = nullptr;
   std::optional<HostSlot> reserved;
   size_t hosts = 0, suitable_there = 0;
   for (const Pool* const pool : view.rules().pools()) {
@@ -156,6 +158,8 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
     if (paid < std::min<size_t>(pool->max_hosts, pool->status.hosts + suitable)) {
       without_money = pool;
       suitable_there = suitable;
+    } else if (!pays_for_new_hosts(view, *pool, key)) {
+      committed = pool;
     } else if (is_backing_off(pool->status, view.now_ms())) {
       backing_off = pool;
     } else if (pool->status.hosts != 0 && pool->status.hosts + key.nodes > pool->max_hosts) {
@@ -184,6 +188,10 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
     return {Why::kResources,
             code::kWaitingForPoolLimit(without_money->name, utc_words(renewal_ms, view.now_ms()))};
   }
+  if (committed != nullptr)
+    return {Why::kResources, view.time_limit_s(key) == 0
+                                 ? code::kPoolNeedsTimeLimit(committed->name)
+                                 : code::kWaitingForPoolMoney(committed->name)};
   if (reason.why == Why::kResources) return reason;
   JobUse on_new_host = view.usage().least_use(key);
   on_new_host.host_names = {""};
@@ -210,7 +218,8 @@ bool is_about_pools(const Reason& reason) {
   return reason.words.is(code::kStartingHosts, code::kWaitingForPoolRetry,
                          code::kWaitingForPoolRoom, code::kWaitingForPoolHost,
                          code::kWaitingForPoolRacks, code::kWaitingForPoolLimit,
-                         code::kPoolLimitBelowJob, code::kNoPoolSuits);
+                         code::kPoolLimitBelowJob, code::kPoolNeedsTimeLimit,
+                         code::kWaitingForPoolMoney, code::kNoPoolSuits);
 }
 
 }  // namespace xce::sched

@@ -26,6 +26,7 @@
 #include "scheduler/policy/hosts/unreserved_cpus.h"
 #include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/idle_cluster.h"
+#include "scheduler/policy/round/pool_money.h"
 #include "scheduler/policy/round/round.h"
 
 namespace xce::sched {
@@ -572,7 +573,8 @@ std::vector<Share> likely_hosts(const View& view, const ClassKey& key, const Whe
 Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refusal, size_t* looks) {
   const int64_t now_ms = view.now_ms();
   if (looks != nullptr) *looks += view.hosts().hosts().size();
-  Where where = with_covered_spread(view, key, view.where(key, looks), looks);
+  const Where paid = within_pool_money(view, key, view.where(key, looks), looks);
+  Where where = with_covered_spread(view, key, paid, looks);
   if (auto other = spread_on_free_hosts(view, key, where, looks)) where = *std::move(other);
   const int64_t until_ms = later(now_ms, view.duration_ms(key));
   const Survey s = survey(view.hosts(), key, where, now_ms, until_ms);

@@ -35,7 +35,8 @@ std::vector<Reason> obstacles_of(Forecast* forecast, const JobRecord& job) {
     // The hosts that are starting for the job are among those that use up the pool's limits.
     if (view.starting_hosts(job.id) != 0 &&
         reason.words.is(code::kWaitingForPoolRoom, code::kWaitingForPoolHost,
-                        code::kWaitingForPoolLimit))
+                        code::kWaitingForPoolLimit, code::kWaitingForPoolMoney,
+                        code::kPoolNeedsTimeLimit))
       return;
     const auto is_same = [&](const Reason& other) {
       return other.words.text() == reason.words.text();

@@ -11,6 +11,7 @@
 #include "model/types/gpu_fractions.h"
 #include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/allowance.h"
+#include "scheduler/policy/round/pool_money.h"
 #include "scheduler/policy/view/part_queues.h"
 
 namespace xce::sched {
@@ -452,8 +453,8 @@ Where under_limits(const View& view, const ClassKey& key, const Where& where, si
 }
 
 Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks) {
-  return under_limits(view, key, with_covered_spread(view, key, view.where(key, looks), looks),
-                      looks);
+  const Where paid = within_pool_money(view, key, view.where(key, looks), looks);
+  return under_limits(view, key, with_covered_spread(view, key, paid, looks), looks);
 }
 
 bool may_exceed_limits_on_hosts(const View& view, const ClassKey& key) {
