@@ -79,6 +79,10 @@ uint64_t JobUse::weight(const Job& record) const {
   return own_weight(record) + (known ? 0 : shared_weight(record));
 }
 
+JobUse::Use JobUse::use_of(const Job& record, uint64_t records) const {
+  return {records, records * weight(record), records * record.spec.dependencies.size()};
+}
+
 JobUse::Use JobUse::use_of_step(const Job& row, size_t hosts) const {
   if (!is_packed_step(row)) return {hosts, hosts * weight(row)};
   return {1, hosts * own_weight(row) + shared_weight(row)};
@@ -106,6 +110,7 @@ void JobUse::count(const Job& record, int by) {
       XCE_CHECK(by > 0 || use->bytes >= bytes);
       use->records += records;
       use->bytes += by > 0 ? bytes : -bytes;
+      use->dependencies += by * record.spec.dependencies.size();
     }
     if (user->second.records == 0) users.erase(user);
   };

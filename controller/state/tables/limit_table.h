@@ -4,8 +4,8 @@
 // bytes and sessions are counted here; connections, watched jobs and requests a second by each
 // controller for its own connections (controller/service/), which gets its limits from here.
 //
-// Why these numbers: a user who fills his share costs a controller less than 200 MB, and sixteen
-// such users leave room for others. Nobody gets there by ordinary work: ten thousand single jobs
+// Why these numbers: a user who fills the limit costs a controller or a scheduler less than 200 MB,
+// and sixteen such users leave room for others. Nobody gets there by ordinary work: ten thousand single jobs
 // with an environment of 12 kB each fit, and an array is one record while it waits.
 #ifndef XCE_CONTROLLER_STATE_TABLES_LIMIT_TABLE_H_
 #define XCE_CONTROLLER_STATE_TABLES_LIMIT_TABLE_H_
@@ -23,6 +23,8 @@ namespace xce::state {
 inline constexpr char kAllUsers[] = "*";           // as the name of a user: all of them together
 inline constexpr size_t kMaxLimitedUsers = 10000;  // with limits of their own
 inline constexpr size_t kMaxUserNameBytes = 256;
+// What a dependency takes beyond its encoding: the scheduler indexes it, and tracks its target.
+inline constexpr uint64_t kDependencyBytes = 256;
 
 // In the order of the bits of LimitControl::mask.
 struct LimitField {
@@ -66,8 +68,9 @@ class JobUse {
  public:
   struct Use {
     uint64_t records = 0, bytes = 0;
+    uint64_t dependencies = 0;  // see kDependencyBytes
     friend bool operator==(const Use& a, const Use& b) {
-      return a.records == b.records && a.bytes == b.bytes;
+      return a.records == b.records && a.bytes == b.bytes && a.dependencies == b.dependencies;
     }
   };
   // A record comes or goes. What it weighs must not change in between.
@@ -80,8 +83,8 @@ class JobUse {
   Use steps_of(const std::string& user) const;
   const Use& all_steps() const { return all_steps_; }
   const std::map<std::string, Use>& users() const { return users_; }
-  // What this record would add.
-  uint64_t weight(const Job& record) const;
+  // What this many records like this one would add.
+  Use use_of(const Job& record, uint64_t records = 1) const;
   // What a new step with this row on `hosts` hosts uses. A packed step counts as one record.
   Use use_of_step(const Job& row, size_t hosts) const;
 
@@ -91,6 +94,7 @@ class JobUse {
   }
 
  private:
+  uint64_t weight(const Job& record) const;
   void count(const Job& record, int by);
 
   Use all_, all_steps_;

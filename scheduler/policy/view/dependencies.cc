@@ -180,16 +180,16 @@ void EndedJobs::trim() {
 
 Target* EndedJobs::refer(Waits* waits, uint32_t place) {
   Target& target = targets_[waits->dependencies()[place].job];
-  target.waits.emplace(std::make_pair(waits->number(), place), waits);
+  target.waits.insert({waits, place});
   return &target;
 }
 
-void EndedJobs::unrefer(const Waits& waits) {
+void EndedJobs::unrefer(Waits& waits) {
   for (uint32_t place = 0; place < waits.dependencies().size(); ++place) {
     const JobId id = waits.dependencies()[place].job;
     auto it = targets_.find(id);
     if (it == targets_.end()) continue;
-    it->second.waits.erase({waits.number(), place});
+    it->second.waits.erase(WaitsPlace{&waits, place});
     if (!it->second.waits.empty()) continue;
     targets_.erase(it);
     // Kept a little longer: somebody else may soon wait for it, too.

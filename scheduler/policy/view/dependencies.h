@@ -100,6 +100,16 @@ class Waits {
   uint32_t told_never_ = kNone;              // one of never_
 };
 
+// One dependency of a list. It is small because a million of them may exist.
+struct WaitsPlace {
+  Waits* waits = nullptr;
+  uint32_t place = 0;
+
+  friend bool operator<(const WaitsPlace& a, const WaitsPlace& b) {
+    return a.waits != b.waits ? a.waits->number() < b.waits->number() : a.place < b.place;
+  }
+};
+
 // A job that others wait for.
 struct Target {
   const JobFate& fate_for(const Dependency& dependency) const {
@@ -108,7 +118,7 @@ struct Target {
 
   JobFate fate;       // by which they were judged
   JobFate task_fate;  // the same, but of the first task if the ID is an array's
-  absl::btree_map<std::pair<uint64_t, uint32_t>, Waits*> waits;  // by number and place
+  absl::btree_set<WaitsPlace> waits;
 };
 
 // Ended jobs whose fate may still matter: those that waiting jobs refer to, and the newest few
@@ -137,7 +147,7 @@ class EndedJobs {
 
   // The target that this dependency refers to from now on; made with no fate when it is new.
   Target* refer(Waits* waits, uint32_t place);
-  void unrefer(const Waits& waits);
+  void unrefer(Waits& waits);
   // The same for its partners.
   void follow(Waits* waits);
   using Followers = std::map<JobId, absl::btree_map<uint64_t, Waits*>>;  // by array, then number

@@ -99,6 +99,7 @@ void DependencyTracker::wait_for(JobRecord* record, std::vector<Dependency> depe
     return;
   wait_no_more(record);
   if (dependencies.empty() && partners.empty()) return;
+  dependencies.shrink_to_fit();
   record->waits =
       std::make_shared<Waits>(++last_waits_, std::move(dependencies), std::move(partners), any);
   record->waits->records.insert(record->id);
@@ -159,8 +160,8 @@ void DependencyTracker::fate_changed(JobId id) {
   target.fate = fate;
   target.task_fate = task_fate;
   if (fate.unasked) unasked_.insert(id);
-  for (const auto& [place, waits] : target.waits)
-    judge_again(waits, place.second, target.fate_for(waits->dependencies()[place.second]));
+  for (const auto& [waits, place] : target.waits)
+    judge_again(waits, place, target.fate_for(waits->dependencies()[place]));
 }
 
 void DependencyTracker::judge_again(Waits* waits, uint32_t place, const JobFate& fate) {

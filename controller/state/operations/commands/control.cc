@@ -286,11 +286,13 @@ Result check_growth(const Request& request, const JobSpec& before, const JobSpec
   constexpr size_t kFreeBytes = 16 << 10;
   if (!request.follows(rule::kCheckEnlargedJobs)) return {};
   const size_t bytes = encoded_bytes(spec, false);
-  if (bytes <= kFreeBytes) return {};
+  const size_t counted = request.follows(rule::kDependencyMemory) ? spec.dependencies.size() : 0;
+  if (bytes + counted * kDependencyBytes <= kFreeBytes) return {};
   const size_t earlier_bytes = encoded_bytes(before, false);
-  if (bytes <= earlier_bytes) return {};
+  const size_t dependencies = counted - std::min(counted, before.dependencies.size());
+  if (bytes <= earlier_bytes && dependencies == 0) return {};
   return check_limits(request.context.tables, request.command.who, spec.user,
-                      {0, bytes - earlier_bytes});
+                      {0, bytes - std::min(bytes, earlier_bytes), dependencies});
 }
 
 // For an admitted change. Refuses to enlarge a job that has more time than its queue allows, and
@@ -446,7 +448,7 @@ Verdict check_room(const Request& request, const Tasks& of) {
                          ? check_cancel_limits
                          : check_limits;
   return refused_without_why(check(tables, request.command.who, job.spec.user,
-                                   {more, more * tables.jobs.live().weight(job)}));
+                                   tables.jobs.live().use_of(job, more)));
 }
 
 Verdict act_on(const Request& request, const Tasks& of) {

@@ -283,7 +283,7 @@ Result add_jobs(ApplyContext& context, const Command& command, Job&& job) {
     job.indices = TaskIndices(indices);
   }
   if (Result r = check_size(job); r.status) return r;
-  const JobUse::Use more{1, context.tables.jobs.live().weight(job)};
+  const JobUse::Use more = context.tables.jobs.live().use_of(job);
   if (Result r = check_limits(context.tables, command.who, job.spec.user, more); r.status) return r;
   job.spec.body = context.tables.interner.share(std::move(job.spec.body));
   Job& added = context.tables.jobs.add(std::move(job));
@@ -311,7 +311,7 @@ Result try_submit(const Tables& tables, const Identity& who, int64_t now_ms, Job
   if (Result r = settle_request(tables, spec); r.status) return r;
   if (Result r = admit_new_job(tables, who, spec); r.status) return r;
   complete_job(tables, now_ms, *job);
-  return check_limits(tables, who, spec.user, {1, tables.jobs.live().weight(*job)});
+  return check_limits(tables, who, spec.user, tables.jobs.live().use_of(*job));
 }
 
 std::optional<Result> repeated_submission(const Tables& tables, const Identity& who, JobSpec spec) {

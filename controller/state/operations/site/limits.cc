@@ -35,6 +35,11 @@ constexpr Refusals kByBytes[] = {
 
 std::string count_words(uint64_t count) { return absl::StrCat(count); }
 
+// What counts against the limit on bytes.
+uint64_t counted_bytes(const Tables& tables, const JobUse::Use& use) {
+  return use.bytes + (tables.follows(rule::kDependencyMemory) ? use.dependencies * kDependencyBytes : 0);
+}
+
 // Refuses when there would be more than the limits of all users together, or of one.
 Result check(const Tables& tables, Counted counted, const std::string& user,
              const JobUse::Use& used, const JobUse::Use& more, const Limits& limits) {
@@ -51,7 +56,7 @@ Result check(const Tables& tables, Counted counted, const std::string& user,
   Result result =
       check_one(kByCount[which], used.records, more.records, limits.jobs, count_words, 1);
   if (result.status != 0) return result;
-  return check_one(kByBytes[which], used.bytes, more.bytes, limits.bytes, size_words, 1U << 20);
+  return check_one(kByBytes[which], counted_bytes(tables, used), counted_bytes(tables, more), limits.bytes, size_words, 1U << 20);
 }
 
 Result check_use(const Tables& tables, const Identity& who, const std::string& user,
@@ -73,7 +78,7 @@ LimitUse use_of(const Tables& tables, const std::string& user) {
   use.user = user;
   use.limits = tables.limits.of(user);
   use.used.jobs = jobs.records;
-  use.used.bytes = jobs.bytes;
+  use.used.bytes = counted_bytes(tables, jobs);
   use.used.sessions = tables.sessions.places_of(user);
   return use;
 }
@@ -89,9 +94,9 @@ Result check_limits(const Tables& tables, const Identity& who, const std::string
 Result check_cancel_limits(const Tables& tables, const Identity& who, const std::string& user,
                            const JobUse::Use& more) {
   const JobUse& live = tables.jobs.live();
-  const auto fits = [&more](const JobUse::Use& used, const Limits& limits) {
+  const auto fits = [&](const JobUse::Use& used, const Limits& limits) {
     return (limits.jobs == 0 || (used.records + more.records + 1) / 2 <= limits.jobs) &&
-           (limits.bytes == 0 || (used.bytes + more.bytes) / 2 <= limits.bytes);
+           (limits.bytes == 0 || (counted_bytes(tables, used) + counted_bytes(tables, more)) / 2 <= limits.bytes);
   };
   if ((is_privileged(who) || fits(live.of(user), tables.limits.of(user))) &&
       fits(live.all(), tables.limits.all()))
@@ -132,7 +137,7 @@ std::vector<LimitUse> list_limits(const Tables& tables, const std::string& user)
   const JobUse::Use& jobs = tables.jobs.live().all();
   uses.push_back({kAllUsers,
                   tables.limits.all(),
-                  {jobs.records, jobs.bytes, tables.sessions.places(), 0, 0, 0}});
+                  {jobs.records, counted_bytes(tables, jobs), tables.sessions.places(), 0, 0, 0}});
   return uses;
 }
 

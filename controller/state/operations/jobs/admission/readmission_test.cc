@@ -365,6 +365,22 @@ TEST(RequestLimits, ApplyToAChangeThatMakesARequestLarge) {
   }
 }
 
+TEST(RequestLimits, CountADependencyAsTheMemoryThatItTakes) {
+  AttemptCluster c(1, since(kVersion08));
+  Dependency dependency;
+  dependency.job = c.run(alice(), a_job()).job;
+  LimitControl control;
+  control.mask = kAllLimits;
+  control.limits.bytes = 400'000;
+  ASSERT_EQ(c.run(root(), control).status, 0);
+  JobSpec spec = a_job();
+  spec.dependencies = std::vector<Dependency>(1000, dependency);
+  const JobId first = c.run(alice(), spec).job;
+  EXPECT_EQ(c.run(alice(), spec).message.code(), "user_job_bytes_limit");
+  ASSERT_EQ(c.run(alice(), JobControl{{first}, JobAction::kKill}).status, 0);
+  EXPECT_EQ(c.run(alice(), spec).status, 0);
+}
+
 // The queues a and b have the limits of the QOS lim, and the queue default has none.
 struct SharedQos : AttemptCluster {
   SharedQos(ClusterVersion version, Quota Qos::*scope, QuotaField field, uint32_t limit)
