@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <cstring>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "controller/consensus/recovery.h"
 #include "controller/consensus/snapshots/snapshot_file.h"
 #include "controller/consensus/uv_runtime.h"
+#include "controller/disk/disk_budget.h"
 #include "controller/disk_trial.h"
 #include "controller/memory_watch.h"
 #include "controller/saved_state/saved_check.h"
@@ -331,6 +333,30 @@ void Daemon::watch_surroundings() {
   if (const int64_t time_ms = service_.agreed_time_ms(); time_ms != 0 && options_.tls != nullptr)
     options_.tls->set_time_s(time_ms / 1000);
   if (disk_failed_ && !trying_ && phase_ == Phase::kServing) try_disk();
+  if (!measuring_) measure_disk();
+}
+
+void Daemon::measure_disk() {
+  statfs_.data = this;
+  const auto done = [](uv_fs_t* request) {
+    auto* const self = static_cast<Daemon*>(request->data);
+    self->measuring_ = false;
+    if (request->result == 0 && self->phase_ == Phase::kServing) self->on_disk_measured();
+    uv_fs_req_cleanup(request);
+  };
+  measuring_ = uv_fs_statfs(&loop_, &statfs_, options_.consensus.data_dir.c_str(), done) == 0;
+}
+
+void Daemon::on_disk_measured() {
+  const auto& found = *static_cast<const uv_statfs_t*>(statfs_.ptr);
+  const disk::Space space{found.f_blocks * found.f_bsize, found.f_bavail * found.f_bsize};
+  if (space.total_bytes == 0) return;  // the file system does not report its size
+  const uint64_t needed_bytes = disk::needed_bytes(space, state_.job_bytes());
+  const uint64_t history_bytes = history_.bytes();
+  peak_history_bytes_ = std::max(peak_history_bytes_, history_bytes);
+  history_.set_room(
+      disk::history_room_bytes(space, needed_bytes, history_bytes, peak_history_bytes_));
+  service_.report_disk({space.free_bytes, needed_bytes, history_.take_displaced_until_ms()});
 }
 
 void Daemon::try_disk() {

@@ -107,6 +107,8 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   void publish();  // the newest telemetry
   void watch_surroundings();
   void try_disk();
+  void measure_disk();
+  void on_disk_measured();
 
   const DaemonOptions options_;
   uv_loop_t loop_;
@@ -131,6 +133,9 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   uv_timer_t publisher_;
   uv_timer_t watch_;  // looks at what this process needs, now and then
   uv_work_t trial_;   // writes to a disk that has failed
+  uv_fs_t statfs_;
+  bool measuring_ = false;  // the disk, with statfs_
+  uint64_t peak_history_bytes_ = 0;
   TelemetryBoard board_;
   bool started_ = false;
   bool stopping_ = false;     // asked to

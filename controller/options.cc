@@ -280,6 +280,13 @@ absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
   out.consensus.snapshot_trailing = flags.snapshot_trailing;
   out.history.max_jobs = flags.history_max_jobs;
   out.history.max_bytes = flags.history_max_mb << 20;
+  if (flags.history_environments == "keep") {
+    out.history.environments = history::Environments::kKeep;
+  } else if (flags.history_environments == "purge") {
+    out.history.environments = history::Environments::kPurge;
+  } else if (flags.history_environments != "drop") {
+    return InvalidArgumentError("--history-environments must be drop, keep or purge");
+  }
   out.consensus.election_timeout_ms = flags.election_timeout_ms;
   out.service.node_id = out.consensus.self;
   out.service.host_grace_ms = flags.host_grace_ms;

@@ -42,6 +42,7 @@ struct Flags {
   uint64_t snapshot_trailing = 8192;
   uint64_t history_max_jobs = 0;
   uint64_t history_max_mb = 10240;
+  std::string history_environments = "drop";
   std::string metrics_listen;  // "host:port"; empty: none
   std::string port_file;
   std::string audit_log;  // a file, or "none"; empty: audit.jsonl in the data directory

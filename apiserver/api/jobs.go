@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -71,6 +72,7 @@ type jobList struct {
 	Total         uint64              `json:"total" doc:"lower bound of the number of matching jobs. Archived jobs count only if they were read for this page, and with combined filters the server examines only 5000 jobs. For an exact count, read all pages."`
 	NextPageToken *string             `json:"next_page_token" doc:"page_token for the next page; null on the last page"`
 	Revision      uint64              `json:"revision" doc:"revision of the cluster state that this page shows"`
+	DeletedUntil *time.Time `json:"deleted_until,omitempty" doc:"present if the history has deleted jobs that may match: the time at which the last of them ended"`
 }
 
 type jobInput struct {
@@ -264,6 +266,16 @@ type jobPage struct {
 	Revision    uint64              `json:"revision"`
 	NextAfterID uint64              `json:"next_after_id"`   // by id; 0: the last page
 	NextToken   *string             `json:"next_page_token"` // by another key; nil: the last page
+	DeletedMs int64 `json:"deleted_until_ms"`
+}
+
+// deletedUntil is nil unless the history has deleted jobs that may belong on the page.
+func (p jobPage) deletedUntil() *time.Time {
+	if p.DeletedMs == 0 {
+		return nil
+	}
+	until := time.UnixMilli(p.DeletedMs).UTC()
+	return &until
 }
 
 func (s *Server) jobs(ctx context.Context, query jobQuery) (page jobPage, err error) {
@@ -285,7 +297,7 @@ func (s *Server) pageByID(ctx context.Context, in *listJobsInput, query jobQuery
 		query.AfterID = id
 	}
 	page, err := s.jobs(ctx, query)
-	body := jobList{Jobs: page.Jobs, Total: page.Total, Revision: page.Revision}
+	body := jobList{Jobs: page.Jobs, Total: page.Total, Revision: page.Revision, DeletedUntil: page.deletedUntil()}
 	if page.NextAfterID != 0 {
 		after := page.NextAfterID
 		// Tasks that the last row stood for, and that have rows of their own by then, are not told again.
@@ -305,7 +317,7 @@ func (s *Server) pageSorted(ctx context.Context, in *listJobsInput, query jobQue
 	var list jobList
 	err := s.scans.run(ctx, func() error {
 		page, err := s.jobs(context.WithoutCancel(ctx), query)
-		list = jobList{page.Jobs, page.Total, page.NextToken, page.Revision}
+		list = jobList{page.Jobs, page.Total, page.NextToken, page.Revision, page.deletedUntil()}
 		return err
 	})
 	return list, err

@@ -118,6 +118,7 @@ struct BodyWriter {
                     from.full ? wire::Detail::kFull : wire::Detail::kSummary, jobs[i]);
     page.setNextAfterId(from.next_after_id);
     page.setTotal(from.total);
+    page.setDeletedUntilMs(from.deleted_until_ms);
   }
   void operator()(const HelloReply& from) { wire::write_fields(from, to.initHello()); }
   void operator()(const Joined& from) { wire::write_fields(from, to.initJoined()); }

@@ -29,6 +29,8 @@ struct Page {
   std::vector<Job> jobs;  // in the filter's order
   JobId next_after_id =
       0;  // nothing is known of the ids behind this one; 0: that was the last page
+  // Jobs that may match were deleted. The last of them ended at this time; 0: there are none.
+  int64_t deleted_until_ms = 0;
 };
 
 class Archive {

@@ -66,11 +66,9 @@ struct ExportedKey {
 ExportedKey parse_key(std::string_view key) {
   if (key.size() == 1 + sizeof(JobId) && key[0] == kIndex)
     return {KeyKind::kIndexEntry, id_of(&key[1])};
-  const size_t zero = key.find('\0');
-  if (zero == std::string_view::npos || key[0] != kShare) return {};
-  const std::string_view rest = key.substr(zero + 1);
-  if (rest.size() == sizeof(JobId)) return {KeyKind::kRow, id_of(&rest[0])};
-  if (rest.size() == sizeof(JobId) + sizeof(BodyHash)) return {KeyKind::kBody, id_of(&rest[0])};
+  const ShareKey share = !key.empty() && key[0] == kShare ? ShareKey::of(key) : ShareKey();
+  if (share.kind == ShareKey::kRow) return {KeyKind::kRow, share.id};
+  if (share.kind == ShareKey::kBody) return {KeyKind::kBody, share.id};
   return {};
 }
 

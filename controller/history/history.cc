@@ -80,6 +80,7 @@ History::~History() {
 absl::Status History::open(const std::string& directory) {
   directory_ = directory;
   ASSIGN_OR_RETURN(auto store, Store::open(directory, options_.max_jobs, options_.max_bytes));
+  if (options_.environments == Environments::kPurge) RETURN_IF_ERROR(store->purge_environments());
   store_ = std::move(store);
   flushed_ = store_->written();  // what survived is on the disk
   writer_ = std::thread([this] { write_loop(); });
@@ -96,6 +97,7 @@ void History::fail(const absl::Status& status) {
 
 void History::add(Index index, std::vector<Job> jobs) {
   if (jobs.empty() || broken_ || index <= store_->written()) return;
+  if (options_.environments != Environments::kKeep) delete_environments(&jobs);
   Added added;
   added.index = index;
   added.rows.reserve(jobs.size());
@@ -121,6 +123,15 @@ void History::flush_to(Index index) {
   request.sync = true;
   const std::lock_guard<std::mutex> lock(mutex_);
   queue_.push_back(std::move(request));
+  to_write_.notify_one();
+}
+
+void History::set_room(uint64_t bytes) {
+  if (store_ == nullptr) return;
+  store_->set_room(bytes);
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (bytes == 0 || store_->bytes() <= bytes || !queue_.empty()) return;
+  queue_.emplace_back();  // an empty write
   to_write_.notify_one();
 }
 

@@ -25,6 +25,7 @@
 
 #include "absl/status/status.h"
 #include "controller/history/archive.h"
+#include "controller/history/environments.h"
 #include "controller/history/store.h"
 
 namespace xce::history {
@@ -32,6 +33,7 @@ namespace xce::history {
 struct Options {
   size_t backlog_bytes = size_t{64} << 20;  // of rows not yet written; with more, full()
   uint64_t max_jobs = 0, max_bytes = 0;     // see Store::open
+  Environments environments = Environments::kDrop;
   // For tests: called on the writer's thread before it writes what it has taken, and before it
   // syncs.
   std::function<void()> before_write, before_sync;
@@ -63,6 +65,13 @@ class History final : public Archive {
   Index flushed_index() const { return flushed_.load(); }
   // Any thread: it is in the store, at least.
   Index stored_index() const { return store_ == nullptr ? 0 : store_->written(); }
+
+  // As in Store. If the history is larger than the room, it shrinks without waiting for new rows.
+  void set_room(uint64_t bytes);
+  uint64_t bytes() const { return store_ == nullptr ? 0 : store_->bytes(); }
+  int64_t take_displaced_until_ms() {
+    return store_ == nullptr ? 0 : store_->take_displaced_until_ms();
+  }
 
   // Packs the rows that departed after the entry `after` into a file for unpack() of another node,
   // and calls `done` with its path on the consensus thread. One at a time; Unavailable: one is

@@ -5,12 +5,14 @@
 //   u USER 0 ID          the row
 //   u USER 0 JOB ID      a step of JOB: its row is under its own id
 //   u USER 0 RANGE HASH  a body; RANGE is the lowest id of its kBodyRange
+//   v USER               the bounds of the user's deleted jobs (deletions.h)
 //   written              behind all others, since Store::export_to() needs them in order
 // So one range holds all that a user has below an id, and few files hold what two users have.
 #ifndef XCE_CONTROLLER_HISTORY_KEYS_H_
 #define XCE_CONTROLLER_HISTORY_KEYS_H_
 
 #include <rocksdb/iterator.h>
+#include <rocksdb/options.h>
 #include <rocksdb/slice.h>
 
 #include <string>
@@ -22,7 +24,7 @@
 namespace xce::history {
 
 // kTimes comes before kIndex, because every release exports the keys from kIndex on.
-inline constexpr char kTimes = 'e', kIndex = 'i', kShare = 'u';
+inline constexpr char kTimes = 'e', kIndex = 'i', kShare = 'u', kDeleted = 'v';
 inline constexpr char kTimesPositionKey[] = "e", kWrittenKey[] = "written";
 
 inline std::string with_id(std::string key, JobId id) {
@@ -51,6 +53,16 @@ inline absl::Status status_of(const rocksdb::Iterator& it) {
 
 inline bool in_index(const rocksdb::Iterator& it) { return it.Valid() && it.key()[0] == kIndex; }
 inline bool in_share(const rocksdb::Iterator& it) { return it.Valid() && it.key()[0] == kShare; }
+inline bool in_deletions(const rocksdb::Iterator& it) {
+  return it.Valid() && it.key()[0] == kDeleted;
+}
+
+// For reads that should not displace what queries have cached.
+inline rocksdb::ReadOptions scanning() {
+  rocksdb::ReadOptions options;
+  options.fill_cache = false;
+  return options;
+}
 
 inline JobId id_of(const char* bytes) {
   JobId id = 0;
@@ -58,6 +70,20 @@ inline JobId id_of(const char* bytes) {
   return id;
 }
 inline JobId id_of(const rocksdb::Iterator& index) { return id_of(index.key().data() + 1); }
+
+// A key that begins with kShare.
+struct ShareKey {
+  enum Kind { kRow, kBody, kOther } kind = kOther;
+  JobId id = 0;
+
+  static ShareKey of(std::string_view key) {
+    const size_t zero = key.find('\0');
+    const std::string_view rest = key.substr(zero == std::string_view::npos ? key.size() : zero + 1);
+    if (rest.size() == sizeof(JobId)) return {kRow, id_of(rest.data())};
+    if (rest.size() == sizeof(JobId) + sizeof(BodyHash)) return {kBody, id_of(rest.data())};
+    return {};
+  }
+};
 
 inline std::string_view view_of(const rocksdb::Slice& slice) {
   return {slice.data(), slice.size()};

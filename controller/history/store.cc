@@ -19,7 +19,9 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "controller/history/environments.h"
 #include "controller/history/keys.h"
+#include "controller/history/read_guard.h"
 #include "controller/history/release_0_1.h"
 #include "common/base/status_macros.h"
 #include "model/types/array_spec.h"
@@ -137,7 +139,10 @@ class Rows {
     if (key != key_) {
       rocksdb::PinnableSlice value;
       ASSIGN_OR_RETURN(const std::string_view bytes, get(key, &value));
-      if (bytes.empty()) return absl::OkStatus();
+      if (bytes.empty()) {
+        job->deleted = DeletedPart::kBody;
+        return absl::OkStatus();
+      }
       ASSIGN_OR_RETURN(body_, read_body(bytes, &wide_step_));
       key_ = std::move(key);
     }
@@ -215,12 +220,6 @@ class IndexWalk {
   bool ended_ = false;
 };
 
-rocksdb::ReadOptions scanning() {
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;
-  return options;
-}
-
 }  // namespace
 
 Store::Store(std::string directory, uint64_t max_jobs, uint64_t max_bytes)
@@ -243,12 +242,21 @@ absl::Status Store::failed(const char* what, const rocksdb::Status& cause) const
   return cause.IsNoSpace() ? absl::ResourceExhaustedError(status.message()) : status;
 }
 
+absl::Status Store::check_reads() const {
+  const rocksdb::IOStatus error = guard_->error();
+  return error.ok() ? absl::OkStatus() : failed("read", error);
+}
+
 absl::StatusOr<std::unique_ptr<Store>> Store::open(const std::string& directory, uint64_t max_jobs,
                                                    uint64_t max_bytes, rocksdb::Env* env) {
   std::unique_ptr<Store> store(new Store(directory, max_jobs, max_bytes));
   rocksdb::DB* db = nullptr;
   rocksdb::Options options = options_of(max_bytes);
-  if (env != nullptr) options.env = env;
+  store->guard_ =
+      std::make_shared<ReadGuard>((env != nullptr ? env : options.env)->GetFileSystem(), directory);
+  store->env_ = rocksdb::NewCompositeEnv(store->guard_);
+  options.env = store->env_.get();
+  options.listeners.push_back(store->guard_->new_compaction_check());
   const rocksdb::Status status = rocksdb::DB::Open(options, directory, &db);
   if (!status.ok()) return store->failed("open", status);
   store->db_.reset(db);
@@ -256,6 +264,7 @@ absl::StatusOr<std::unique_ptr<Store>> Store::open(const std::string& directory,
   if (const absl::Status times = store->times_.open(db, store->written()); !times.ok())
     return store->failed("index", std::string(times.message()));
   RETURN_IF_ERROR(store->convert());
+  RETURN_IF_ERROR(store->check_reads());
   return store;
 }
 
@@ -269,6 +278,10 @@ absl::Status Store::convert() {
 
 absl::Status Store::load() {
   measure_ = true;
+  RETURN_IF_ERROR(measure());
+  first_bodies_.clear();
+  if (const absl::Status loaded = deletions_.load(db_.get()); !loaded.ok())
+    return failed("read", std::string(loaded.message()));
   counts_.forget_all();
   uncounted_ = max_jobs_;
   std::string value;
@@ -299,6 +312,8 @@ BodyHash Store::put_body(const Row& row, BodyHashes* hashes, rocksdb::WriteBatch
   if (bodies_.count(key) != 0) return known->second;
   if (!fresh) bytes = encode_body(row.departed, *job.spec.body, step);
   batch->Put(key, bytes);
+  if (const auto first = first_bodies_.find(job.spec.user); first != first_bodies_.end())
+    first->second = std::min(first->second, key);
   if (bodies_.size() == kMaxKnownBodies) bodies_.clear();
   bodies_.insert(std::move(key));
   return known->second;
@@ -327,11 +342,23 @@ absl::Status Store::write(const std::vector<Row>& rows, Index upto) {
   StoredTimes::set_position(upto, &batch);
   RETURN_IF_ERROR(put(&batch));
   written_ = upto;
-  absl::Status status = drop_beyond_max_jobs();
-  return status.ok() ? drop_beyond_max_bytes() : status;
+  RETURN_IF_ERROR(drop_beyond_max_jobs());
+  RETURN_IF_ERROR(drop_beyond_max_bytes());
+  return check_reads();
+}
+
+absl::Status Store::purge_environments() {
+  const std::lock_guard<std::mutex> lock(write_mutex_);
+  const absl::StatusOr<uint64_t> jobs = delete_stored_environments(db_.get());
+  if (!jobs.ok()) return failed("purge", std::string(jobs.status().message()));
+  bodies_.clear();
+  RETURN_IF_ERROR(check_reads());
+  spdlog::info("deleted the environments of {} jobs from the history", *jobs);
+  return absl::OkStatus();
 }
 
 absl::Status Store::put(rocksdb::WriteBatch* batch) {
+  RETURN_IF_ERROR(check_reads());
   times_.save(batch);
   const rocksdb::Status status = db_->Write(rocksdb::WriteOptions(), batch);
   if (!status.ok()) return failed("write", status);
@@ -380,44 +407,115 @@ absl::Status Store::drop_beyond_max_jobs() {
   rocksdb::WriteBatch batch;
   batch.DeleteRange(index_key(0), index_key(end));
   ASSIGN_OR_RETURN(std::vector<Share> all, shares());
+  spdlog::info("deleting the jobs below {} from the history, which keeps {} jobs", end, max_jobs_);
   for (Share& share : all) {
+    ASSIGN_OR_RETURN(const DeletedJobs deleted, rows_below(share, end, nullptr));
+    deletions_.add(share.user, deleted, &batch);
     share.shortened = share.first < range_of(end);
     if (share.shortened) share.first = range_of(end);
   }
   return drop_shortened(all, &batch);
 }
 
-absl::Status Store::drop_beyond_max_bytes() {
-  if (max_bytes_ == 0 || (!measure_ && grown_ < max_bytes_ / 256)) return absl::OkStatus();
-  measure_ = false;
-  grown_ = 0;
+absl::Status Store::measure() {
   uint64_t bytes = 0;
   if (!db_->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes))
     return failed("measure", "the database does not report its size");
-  if (bytes <= max_bytes_) return absl::OkStatus();
+  bytes_ = bytes;
+  return absl::OkStatus();
+}
+
+absl::Status Store::drop_beyond_max_bytes() {
+  RETURN_IF_ERROR(measure());
+  const uint64_t room = room_bytes_.load();
+  const bool is_disk_small = room != 0 && (max_bytes_ == 0 || room < max_bytes_);
+  const uint64_t limit = is_disk_small ? room : max_bytes_;
+  if (limit == 0 || (!measure_ && !is_disk_small && grown_ < limit / 256)) return absl::OkStatus();
+  measure_ = false;
+  grown_ = 0;
+  // Jobs go only in a pass that finds no bodies of their user, whose space is known only afterwards.
+  constexpr int kMostPasses = 4;
+  bool has_dropped_bodies = true;
+  for (int pass = 0; pass < kMostPasses && has_dropped_bodies && bytes_ > limit; ++pass) {
+    ASSIGN_OR_RETURN(has_dropped_bodies, drop_beyond(limit));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> Store::drop_beyond(uint64_t limit) {
   ASSIGN_OR_RETURN(std::vector<Share> all, shares());
   uint64_t kept = 0;  // the rest was dropped, and is still on the disk
   for (const Share& share : all) kept += share.bytes;
-  if (kept <= max_bytes_) return absl::OkStatus();
+  if (kept <= limit) return false;
   // A bounded part now, the rest with the next writes.
-  uint64_t wanted = kept - max_bytes_ + max_bytes_ / 64;
+  uint64_t wanted = kept - limit + limit / 64;
   measure_ = wanted > kMaxDropBytes;
   wanted = std::min(wanted, kMaxDropBytes);
   rocksdb::WriteBatch batch;
   while (wanted > 0) {
     Share& largest = *std::max_element(
         all.begin(), all.end(), [](const Share& a, const Share& b) { return a.bytes < b.bytes; });
-    ASSIGN_OR_RETURN(const uint64_t dropped, shorten(&largest, wanted, &batch));
-    counts_.forget_below(largest.first);
+    const uint64_t most = std::min(largest.bytes / 8 + 1, wanted);
+    ASSIGN_OR_RETURN(uint64_t dropped, drop_bodies(&largest, most, &batch));
+    if (dropped == 0) {
+      if (!largest.bodies_from.empty()) break;
+      ASSIGN_OR_RETURN(dropped, shorten(&largest, most, &batch));
+      counts_.forget_below(largest.first);
+    }
     if (dropped == 0) break;
     wanted -= std::min(wanted, dropped);
   }
-  return drop_shortened(all, &batch);
+  RETURN_IF_ERROR(drop_shortened(all, &batch));
+  return std::any_of(all.begin(), all.end(),
+                     [](const Share& share) { return !share.bodies_from.empty(); });
 }
 
-absl::StatusOr<uint64_t> Store::shorten(Share* share, uint64_t most,
-                                        rocksdb::WriteBatch* batch) const {
-  const uint64_t wanted = std::min(share->bytes / 8 + 1, most);
+absl::StatusOr<uint64_t> Store::drop_bodies(Share* share, uint64_t wanted,
+                                            rocksdb::WriteBatch* batch) {
+  std::string& first = first_bodies_.try_emplace(share->user, share_key(share->user, 0)).first->second;
+  const std::string behind = share_key(share->user, kNoId);
+  const std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(scanning()));
+  uint64_t dropped = 0;
+  for (it->Seek(first); dropped < wanted && it->Valid() && it->key().compare(behind) < 0;) {
+    const ShareKey key = ShareKey::of(view_of(it->key()));
+    if (key.kind == ShareKey::kRow && key.id != range_of(key.id)) {
+      it->Seek(share_key(share->user, range_of(key.id) + kBodyRange));  // bodies begin a range
+      continue;
+    }
+    // The body of a wide step also holds its hosts.
+    std::shared_ptr<const Step> wide_step;
+    if (key.kind == ShareKey::kBody && read_body(view_of(it->value()), &wide_step).ok() &&
+        wide_step == nullptr) {
+      batch->Delete(it->key());
+      dropped += it->value().size();
+      if (share->bodies_from.empty()) share->bodies_from = it->key().ToString();
+    }
+    it->Next();
+  }
+  if (!it->status().ok()) return failed("read", it->status());
+  first = it->Valid() ? std::min(it->key().ToString(), behind) : behind;
+  share->bytes -= std::min(share->bytes, dropped);
+  return dropped;
+}
+
+absl::StatusOr<DeletedJobs> Store::rows_below(const Share& share, JobId end,
+                                              rocksdb::WriteBatch* unlist) const {
+  DeletedJobs jobs;
+  const std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(scanning()));
+  const std::string behind = share_key(share.user, end);
+  for (it->Seek(share_key(share.user, share.first)); it->Valid() && it->key().compare(behind) < 0;
+       it->Next()) {
+    const ShareKey key = ShareKey::of(view_of(it->key()));
+    if (key.kind != ShareKey::kRow) continue;
+    if (unlist != nullptr) unlist->Delete(index_key(key.id));
+    const std::string_view row = view_of(it->value());
+    jobs.add({key.id + tasks_of(row) - 1, times_of(row).value_or(TimeBounds()).last_end_ms});
+  }
+  if (!it->status().ok()) return failed("read", it->status());
+  return jobs;
+}
+
+absl::StatusOr<uint64_t> Store::shorten(Share* share, uint64_t wanted, rocksdb::WriteBatch* batch) {
   // In units of kBodyRange, the first end with so much before it.
   JobId low = share->first / kBodyRange + 1, high = std::max(low, highest_ / kBodyRange + 1);
   while (low < high) {
@@ -429,13 +527,13 @@ absl::StatusOr<uint64_t> Store::shorten(Share* share, uint64_t most,
       high = middle;
   }
   const JobId end = low * kBodyRange;
-  std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(scanning()));
-  const std::string behind = share_key(share->user, end);
-  for (it->Seek(share_key(share->user, share->first)); it->Valid() && it->key().compare(behind) < 0;
-       it->Next())
-    if (it->key().size() == behind.size())
-      batch->Delete(index_key(id_of(it->key().data() + behind.size() - sizeof end)));
-  if (!it->status().ok()) return failed("read", it->status());
+  ASSIGN_OR_RETURN(const DeletedJobs deleted, rows_below(*share, end, batch));
+  deletions_.add(share->user, deleted, batch);
+  if (deleted.last_id != 0) {
+    displaced_until_ms_ = std::max(displaced_until_ms_.load(), deleted.last_end_ms);
+    spdlog::warn("the history is full: deleting the jobs of {} up to job {}", share->user,
+                 deleted.last_id);
+  }
   ASSIGN_OR_RETURN(const uint64_t below, bytes_below(*share, end));
   const uint64_t dropped = std::min(share->bytes, below);
   share->first = end;
@@ -465,7 +563,17 @@ absl::Status Store::drop_shortened(const std::vector<Share>& shares, rocksdb::Wr
   // Whole files go at once, without a compaction; the few at the edge go with a later call.
   const rocksdb::Status deleted = rocksdb::DeleteFilesInRanges(
       db_.get(), db_->DefaultColumnFamily(), ranges.data(), ranges.size(), false);
-  return deleted.ok() ? absl::OkStatus() : failed("shorten", deleted);
+  if (!deleted.ok()) return failed("shorten", deleted);
+  // Bodies lie between rows that stay, so only a compaction frees their space.
+  for (const Share& share : shares) {
+    if (share.bodies_from.empty()) continue;
+    spdlog::info("the history is full: deleting the oldest scripts of {}", share.user);
+    const rocksdb::Slice from = share.bodies_from, to = first_bodies_.at(share.user);
+    const rocksdb::Status compacted = db_->CompactRange(rocksdb::CompactRangeOptions(), &from, &to);
+    if (!compacted.ok()) return failed("shorten", compacted);
+    measure_ = true;
+  }
+  return measure();
 }
 
 absl::Status Store::bulk_load(const std::function<absl::Status()>& writes) {
@@ -556,6 +664,8 @@ absl::StatusOr<Page> Store::find(const Query& query) const {
               : !filter.steps_of.empty() ? find_steps(query)
                                          : scan(query);
   if (!page.ok()) return failed("read", std::string(page.status().message()));
+  RETURN_IF_ERROR(check_reads());
+  page->deleted_until_ms = deletions_.until_ms(filter, *page);
   return page;
 }
 
@@ -616,9 +726,10 @@ absl::Status Store::export_to(const std::string& path, Index after,
   reading.snapshot = snapshot;
   std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(reading));
   // A body that departed before is there already: so was a job that had it.
-  for (it->Seek(index_key(0)); status.ok() && (in_index(*it) || in_share(*it)); it->Next()) {
+  for (it->Seek(index_key(0)); status.ok() && (in_index(*it) || in_share(*it) || in_deletions(*it));
+       it->Next()) {
     if (stop) status = absl::CancelledError("the export was cancelled");
-    if (status.ok() && departed_of(view_of(it->value())) > after)
+    if (status.ok() && (in_deletions(*it) || departed_of(view_of(it->value())) > after))
       status = checked(writer.Put(it->key(), it->value()));
   }
   if (status.ok() && !it->status().ok()) status = failed("read", it->status());
@@ -631,6 +742,7 @@ absl::Status Store::export_to(const std::string& path, Index after,
     else if (!got.ok())
       status = failed("read", got);
   }
+  if (status.ok()) status = check_reads();
   if (status.ok()) status = checked(writer.Put(kWrittenKey, written));
   if (status.ok()) status = checked(writer.Finish());
   it.reset();

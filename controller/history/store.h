@@ -5,7 +5,8 @@
 // Tasks of an array that ended without having started are one row. Equal bodies of one user's jobs
 // are one row, too, for each range of kBodyRange ids: so they can be dropped with their jobs.
 //
-// The user with the most bytes loses his oldest jobs first, so that nobody displaces another's.
+// When the store is full, the user with the most bytes loses data, so that nobody displaces
+// another's: first the bodies, oldest first, and then the oldest jobs.
 //
 // I/O, blocking. Thread safe; one thread writes.
 #ifndef XCE_CONTROLLER_HISTORY_STORE_H_
@@ -25,6 +26,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "controller/history/archive.h"
+#include "controller/history/deletions.h"
 #include "controller/history/job_counts.h"
 #include "controller/history/record.h"
 #include "controller/history/stored_times.h"
@@ -37,6 +39,8 @@ class WriteBatch;
 }  // namespace rocksdb
 
 namespace xce::history {
+
+class ReadGuard;
 
 struct Row {
   Index departed = 0;  // with this entry
@@ -59,6 +63,14 @@ class Store {
   // Writes the rows of whole entries, the last of them `upto`, in batches of a few MiB. Not yet
   // safe from a loss of power.
   absl::Status write(const std::vector<Row>& rows, Index upto);
+  // Lowers max_bytes, from the next write on; 0: it is again what open() was given.
+  void set_room(uint64_t bytes) { room_bytes_ = bytes; }
+  // About what it takes on the disk, as of the last write.
+  uint64_t bytes() const { return bytes_.load(); }
+  // When the last job ended that was deleted for lack of room since the last call; 0: none was.
+  int64_t take_displaced_until_ms() { return displaced_until_ms_.exchange(0); }
+  // See delete_stored_environments().
+  absl::Status purge_environments();
   // For benchmarks: calls `writes` with compactions switched off, and then compacts once.
   absl::Status bulk_load(const std::function<absl::Status()>& writes);
   // Makes safe what was written.
@@ -82,23 +94,32 @@ class Store {
   absl::Status failed(const char* what, const std::string& why) const;
   // ResourceExhausted if the disk is full; otherwise DataLoss.
   absl::Status failed(const char* what, const rocksdb::Status& cause) const;
+  absl::Status check_reads() const;  // for an error that RocksDB may have dropped
   absl::Status load();
   absl::Status convert();  // rows of release 0.1, if there are any; takes write_mutex_
   absl::Status put(rocksdb::WriteBatch* batch);  // and empties it
   absl::Status drop_beyond_max_jobs();
   absl::Status drop_beyond_max_bytes();
+  absl::StatusOr<bool> drop_beyond(uint64_t limit);  // one pass; true: it has dropped bodies
+  absl::Status measure();  // sets bytes_
 
   struct Share {  // what one user has
     std::string user;
     JobId first = 0;         // none is below it; its own range_of()
     uint64_t bytes = 0;      // on the disk, about
     bool shortened = false;  // what is below `first` is to go
+    std::string bodies_from = {};  // the key of the first body that is to go, if any is
   };
   absl::StatusOr<std::vector<Share>> shares() const;
   absl::StatusOr<uint64_t> bytes_below(const Share& share, JobId end) const;
-  // Moves share->first on by an eighth of its bytes, or by `most`, and takes what is then below it
-  // out of the index. How many bytes that is: about as many, but no part of a range_of().
-  absl::StatusOr<uint64_t> shorten(Share* share, uint64_t most, rocksdb::WriteBatch* batch) const;
+  // Moves share->first on by `wanted` bytes, and takes what is then below it out of the
+  // index. How many bytes that is: about as many, but no part of a range_of().
+  absl::StatusOr<uint64_t> shorten(Share* share, uint64_t wanted, rocksdb::WriteBatch* batch);
+  // Deletes the user's oldest bodies, until it has `wanted` uncompressed bytes. Returns how many.
+  absl::StatusOr<uint64_t> drop_bodies(Share* share, uint64_t wanted, rocksdb::WriteBatch* batch);
+  // The bounds of the user's jobs below `end`. `unlist`, if given, takes them out of the index.
+  absl::StatusOr<DeletedJobs> rows_below(const Share& share, JobId end,
+                                         rocksdb::WriteBatch* unlist) const;
   // Writes the batch, and drops what is to go.
   absl::Status drop_shortened(const std::vector<Share>& shares, rocksdb::WriteBatch* batch);
 
@@ -118,8 +139,13 @@ class Store {
 
   const std::string directory_;
   const uint64_t max_jobs_, max_bytes_;
+  std::atomic<uint64_t> room_bytes_{0}, bytes_{0};
+  std::atomic<int64_t> displaced_until_ms_{0};
+  std::shared_ptr<ReadGuard> guard_;
+  std::unique_ptr<rocksdb::Env> env_;  // with guard_ as its file system
   std::unique_ptr<rocksdb::DB> db_;
   StoredTimes times_;
+  Deletions deletions_;
   std::mutex write_mutex_;  // of write() and import_from(): written_ never goes back
   std::atomic<Index> written_{0};
   JobId highest_ = 0;             // id of a row; guarded by write_mutex_
@@ -128,6 +154,8 @@ class Store {
   bool measure_ = true;           // the size at the next write; guarded by write_mutex_
   uint64_t grown_ = 0;            // bytes written since it was measured; guarded by write_mutex_
   std::set<std::string> bodies_;  // keys of some that are there; guarded by write_mutex_
+  // By user: no body that can be dropped is below this key. Guarded by write_mutex_.
+  std::map<std::string, std::string> first_bodies_;
 };
 
 }  // namespace xce::history

@@ -434,14 +434,13 @@ TEST_F(StoreTest, TheOldestAreDroppedBeyondTheMostBytes) {
   };
   open(0, 4 * kMiB);
   std::mt19937 random(1);
-  std::string script(16384, ' ');
+  std::string comment(16384, ' ');
   constexpr JobId kJobs = 1024, kApart = kBodyRange / 16;
   for (JobId n = 1; n <= kJobs; ++n) {
-    for (char& c : script) c = static_cast<char>('0' + random() % 64);
+    for (char& c : comment) c = static_cast<char>('0' + random() % 64);
     Job job = ended_job(n * kApart);
-    auto body = std::make_shared<JobBody>();
-    body->script = script;
-    job.spec.body = body;
+    job.spec.comment = comment;
+    job.spec.body = nullptr;
     ASSERT_TRUE(store_->write({row(n, job)}, n).ok());
   }
   // What was dropped while it was being compacted goes a little later.
@@ -461,7 +460,7 @@ TEST_F(StoreTest, TheOldestAreDroppedBeyondTheMostBytes) {
   query.filter.full = true;
   const auto newest = store_->find(query);
   ASSERT_EQ(ids_of(newest), std::to_string(kJobs * kApart) + " next 0");
-  EXPECT_EQ(newest->jobs[0].spec.body->script, script);
+  EXPECT_EQ(newest->jobs[0].spec.comment.get(), comment);
 }
 
 // One user with large scripts, others with a few old jobs: he loses his own.
@@ -476,7 +475,8 @@ TEST_F(StoreTest, WhoHasMostLosesHisOldestFirst) {
     job.spec.user = user;
     auto body = std::make_shared<JobBody>();
     for (size_t i = 0; i < bytes; ++i) body->script += static_cast<char>('0' + random() % 64);
-    job.spec.body = body;
+    job.spec.comment = body->script;
+    job.spec.body = user == "mallory" ? nullptr : body;
     rows.push_back(row(id, job));
   };
   for (JobId id = 1; id <= 40; ++id) add(id, id % 2 ? "ann" : "zoe", 1000);

@@ -31,6 +31,7 @@ struct JobPageBody {
   bool full = false;
   JobId next_after_id = 0;
   uint64_t total = 0;
+  int64_t deleted_until_ms = 0;
 };
 struct AffectedBody {
   uint32_t count = 0;

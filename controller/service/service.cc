@@ -317,10 +317,11 @@ void Service::serve(Request request) {
       return;
     default: break;
   }
-  if (!node_.shortage().empty() &&
-      (request.ask == OpCode::kJobSubmit || request.ask == OpCode::kRunTask)) {
-    replies_.fail(request, code::kControllerMemoryLow(node_.shortage()));
-    return;
+  if (request.ask == OpCode::kJobSubmit || request.ask == OpCode::kRunTask) {
+    if (!node_.shortage().empty())
+      return replies_.fail(request, code::kControllerMemoryLow(node_.shortage()));
+    if (const std::string user = state::owner_of(*request.who); disk_guard_.refuses(user))
+      return replies_.fail(request, code::kNoDiskSpaceForUser(user));
   }
   if (!is_write(request.ask)) return reads_.add(std::move(request));
   CodedText why = check_write(request);

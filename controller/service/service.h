@@ -29,6 +29,7 @@
 #include "controller/service/admin/backups.h"
 #include "controller/service/admin/check_alarms.h"
 #include "controller/service/admin/cluster_admin.h"
+#include "controller/service/admin/disk_guard.h"
 #include "controller/service/admin/local_node.h"
 #include "controller/service/admin/status.h"
 #include "controller/service/admin/telemetry.h"
@@ -102,6 +103,10 @@ class Service {
   void role_changed(const RoleInfo& role);
   // Empty, or why no more jobs are taken for now: memory is short.
   void set_shortage(std::string why) { node_.set_shortage(std::move(why)); }
+  // To be called about once a second.
+  void report_disk(const DiskReport& report) {
+    disk_guard_.on_report(report, replica_->nodes(), time_.now_ms());
+  }
   // The disk or the log failed: nothing is served from now on but the cluster's status, which says
   // why.
   void failed(std::string why);
@@ -168,6 +173,7 @@ class Service {
   FairQueue<Waiting> queue_;
   Alarms alarms_{options_.node_id};
   CheckAlarms check_alarms_{&alarms_};
+  DiskGuard disk_guard_{options_.node_id, state_, &alarms_};
 
   push::Hub hub_;
   Timekeeper time_;

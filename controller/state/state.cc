@@ -500,6 +500,16 @@ State::Stats State::stats() const {
           tables.jobs.tasks_of_states(), tables.jobs.by_latest_start().size()};
 }
 
+uint64_t State::job_bytes() const {
+  return impl_->tables.jobs.live().all().bytes + impl_->tables.jobs.ended_bytes();
+}
+
+std::map<std::string, uint64_t> State::job_bytes_by_user() const {
+  std::map<std::string, uint64_t> bytes = impl_->tables.jobs.ended_bytes_by_user();
+  for (const auto& [user, use] : impl_->tables.jobs.live().users()) bytes[user] += use.bytes;
+  return bytes;
+}
+
 const State::Scheduler& State::scheduler() const { return impl_->tables.scheduler; }
 const Lineage& State::lineage() const { return impl_->tables.lineage; }
 Meanings State::meanings() const { return impl_->tables.meanings.at(version()); }

@@ -165,6 +165,9 @@ class State {
     uint64_t deadlines = 0;                     // waiting records that have one
   };
   Stats stats() const;
+  // About what the jobs add to a snapshot at most, including the ended ones.
+  uint64_t job_bytes() const;
+  std::map<std::string, uint64_t> job_bytes_by_user() const;
 
   using Scheduler = ActiveScheduler;
   const Scheduler& scheduler() const;

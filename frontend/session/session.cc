@@ -14,6 +14,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "absl/strings/str_split.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/exit_code.h"
@@ -287,6 +288,13 @@ absl::Status Session::follow_all_jobs(JobFilter filter, long long until_steady_m
   return pages(client::jobs, std::move(filter), each, until_steady_ms);
 }
 
+void Session::warn_of_deletions(const client::JobPage& page) {
+  if (page.deleted_until_ms == 0 || borrowed_ || std::exchange(warned_of_deletions_, true)) return;
+  complain(absl::StrCat("the list may be incomplete: the history has deleted jobs that ended up to ",
+                        absl::FormatTime("%Y-%m-%d %H:%M:%S", absl::FromUnixMillis(page.deleted_until_ms),
+                                         absl::LocalTimeZone())));
+}
+
 absl::Status Session::pages(ReadPage read_page, JobFilter filter,
                             const std::function<bool(const Job&)>& each,
                             std::optional<long long> until_steady_ms) {
@@ -297,6 +305,7 @@ absl::Status Session::pages(ReadPage read_page, JobFilter filter,
                          ? follow("cannot watch the job's state", *until_steady_ms, read)
                          : call("cannot list jobs", read))
                         .status());
+    warn_of_deletions(page);
     for (Job& job : page.jobs) {
       add_own_stop(&job);
       if (!each(job)) return absl::OkStatus();

@@ -113,12 +113,14 @@ class Session {
   absl::Status start(int deadline_ms = 0);  // 0: the connection's deadline
   int watched(const std::function<int(xcecli_ctx_t)>& op);
   void watch();
+  void warn_of_deletions(const client::JobPage& page);
 
   const Connection connection_;
   xcecli_ctx_t ctx_ = nullptr;
   bool borrowed_ = false;
   std::unique_ptr<JobWatch> watch_;
   bool clock_known_ = false;
+  bool warned_of_deletions_ = false;
   int64_t clock_offset_ms_ = 0;  // primary's wall clock - steady clock
 
   std::mutex mutex_;

@@ -147,6 +147,7 @@ int job_list(JsonCall* call, AskForJobs ask) {
   Json& rows = call->answer["jobs"] = Json::array();
   for (const Job& job : page.jobs) rows.push_back(json_of(job, query.filter.full));
   call->answer["total"] = page.total;
+  if (page.deleted_until_ms != 0) call->answer["deleted_until_ms"] = page.deleted_until_ms;
   call->answer["next_after_id"] = page.next_after_id;
   call->answer["revision"] = page.revision;
   return 0;

@@ -100,6 +100,7 @@ int sorted_jobs(const Sorting& sorting, JobFilter filter, std::chrono::seconds p
     if (const int rc = read(filter, &part); rc < 0) return rc;
     if (page.revision == 0) page.revision = part.revision;  // later changes count as changes
     page.total += part.jobs.size();
+    page.deleted_until_ms = std::max(page.deleted_until_ms, part.deleted_until_ms);
     for (Job& job : part.jobs) {
       Place place = key->place(job);
       place.id = job.id;

@@ -122,6 +122,9 @@ class Connection:
         """Yields the jobs on all pages of a `joblist` or `jobhist` query."""
         while True:
             page = self.call(operation, patience_s, **query)
+            if until_ms := page.get("deleted_until_ms"):
+                until = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(until_ms / 1000))
+                _warn_once(f"the history has deleted jobs that ended up to {until}")
             yield from page["jobs"]
             if not page["next_after_id"]:
                 return

@@ -434,6 +434,8 @@ int write_script(const Words& words) {
     const std::string script = page.jobs.empty() || page.jobs[0].spec.body == nullptr
                                    ? ""
                                    : page.jobs[0].spec.body->script;
+    if (!page.jobs.empty() && page.jobs[0].deleted == DeletedPart::kBody)
+      return complain("the history has deleted the script of job " + words[1]);
     if (!page.jobs.empty() && (page.jobs[0].spec.body == nullptr ||
                                (script.empty() && page.jobs[0].spec.body->args.empty())) &&
         page.jobs[0].spec.options->launch == Launch::kProgram)

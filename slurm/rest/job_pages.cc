@@ -35,6 +35,8 @@ absl::StatusOr<client::JobPage> page_of_all_jobs(Call& call, const JobSelection&
   filter.states = 0;
   filter.since_ms = std::max<int64_t>(selection.ended_since_ms, 1);
   ASSIGN_OR_RETURN(client::JobPage ended, read_job_page(call, client::history, filter));
+  if (ended.deleted_until_ms != 0 && call.cursor.after == 0)
+    call.warn("the list may be incomplete: the history has deleted jobs of this period");
 
   client::JobPage page;  // ends where the first of the two does
   page.next_after_id = alive.next_after_id == 0 || ended.next_after_id == 0

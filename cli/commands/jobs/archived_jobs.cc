@@ -14,6 +14,7 @@
 #include "frontend/text/labels.h"
 #include "model/failures/failures.h"
 #include "model/text/words.h"
+#include "submission/inheritance/inheritance.h"
 
 namespace xce::cli {
 namespace {
@@ -106,7 +107,15 @@ absl::StatusOr<JobId> resubmit_part(Session& session, const ArchivedPart& part,
     return absl::FailedPreconditionError(what + ": too many ranges of indices; name the tasks");
   }
   ASSIGN_OR_RETURN(const Job whole, read_job(session, part.first.id));
+  if (whole.deleted == DeletedPart::kBody) {
+    return absl::FailedPreconditionError(
+        what + ": the history has deleted its script and arguments; submit a new job");
+  }
   JobSpec spec = copy_of(whole.spec, control);
+  if (whole.deleted == DeletedPart::kEnvironment) {
+    ASSIGN_OR_RETURN(const Inheritance own, own_inheritance());
+    inherit(own, &spec);
+  }
   if (script != nullptr) RETURN_IF_ERROR(replace_script(*script, part.text(), &spec));
   if (whole.array_id != 0) spec.array = part.indices;
   spec.submit_key = key.empty() ? "" : absl::StrCat(key, "/", part.first.id);

@@ -18,6 +18,7 @@
 #include "frontend/session/own_script.h"
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
+#include "model/fit/host_need.h"
 #include "model/fit/parts.h"
 #include "model/json/array_description.h"
 #include "model/types/job_output.h"
@@ -346,7 +347,10 @@ std::string sheet_of(const Job& job, int64_t now_ms) {
   add_gpu_usage(job, &sheet);
   add_progress(job, now_ms, &sheet);
   add_request(job.spec, &sheet);
-  sheet.line("Runs", command_of(job.spec));
+  if (const uint64_t memory_mb = job.allocs.memory_mb();
+      memory_mb != 0 && job.spec.step == nullptr && fit::host_need_of(job.spec, 1).default_memory && !fit::has_parts(job.spec))
+    sheet.line("Memory", exact_memory_words(memory_mb) + " in all, by default");
+  sheet.line("Runs", job.deleted == DeletedPart::kBody ? "(deleted from the history)" : command_of(job.spec));
   sheet.line("In", printable(job.spec.work_dir));
   const auto opened = [](const std::string& file, const std::string& asked) {
     return printable(file.empty() ? asked : file);

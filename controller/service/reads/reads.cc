@@ -257,8 +257,11 @@ void merge_history(StateRows half, history::Page page, const Request& request, A
     answer->refuse(code::kJobNotInHistory(filter.ids[0]));
     return;
   }
+  // A list that begins with the newest jobs reaches the deleted ones on its last page.
+  const bool lacks_jobs = filter.ids.empty() ? !down || end == 0 : jobs.empty();
   answer_page(std::move(jobs), filter.full || info, end, half.total + page.jobs.size() - surplus,
               *request.who, answer);
+  if (lacks_jobs) std::get<JobPageBody>(answer->body).deleted_until_ms = page.deleted_until_ms;
 }
 
 void answer_read(const VisibleState& state, const Request& request, Answer* answer) {

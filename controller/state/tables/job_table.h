@@ -122,6 +122,7 @@ class JobTable {
   // bytes_of(), which does not change once a job has ended.
   // A sample sheet counts once for all ended tasks of its array.
   size_t ended_bytes() const { return ended_bytes_; }
+  const std::map<std::string, uint64_t>& ended_bytes_by_user() const { return ended_by_user_; }
   static size_t bytes_of(const Job& job);
   static size_t sheet_bytes_of(const Job& job);
 
@@ -200,6 +201,7 @@ class JobTable {
   absl::btree_set<std::pair<Index, JobId>> ended_;
   absl::btree_set<std::pair<int64_t, JobId>> by_latest_start_;
   size_t ended_bytes_ = 0;
+  std::map<std::string, uint64_t> ended_by_user_;  // the same bytes
   std::map<JobId, size_t> ended_with_sheet_;  // number of records, by array
   IdSet to_notify_, monitored_;
   std::map<JobId, int64_t> notifying_;  // tasks by array: see notifies_later()
