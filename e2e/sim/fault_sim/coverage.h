@@ -24,6 +24,7 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kFailedGpu, "attempts lost to a failed GPU")                 \
   F(kImexChannel, "placements with an IMEX channel")             \
   F(kImexWait, "waits for an IMEX channel")                      \
+  F(kTriedElsewhere, "jobs that wait after a failed launch")     \
   F(kRackFault, "faults of a whole rack")                        \
   F(kMaxRacks, "placements of several hosts with --max-racks")   \
   F(kSegments, "placements in several segments")                 \

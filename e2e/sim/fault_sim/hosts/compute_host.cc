@@ -142,6 +142,10 @@ void ComputeHost::set_disk_delay(uint64_t low, uint64_t high) {
 
 void ComputeHost::set_disk_hung(bool hung) { impl_->host.disk.set_hung(hung); }
 
+void ComputeHost::fail_launches(uint64_t until) {
+  impl_->host.launches_fail_until = std::max(impl_->host.launches_fail_until, until);
+}
+
 void ComputeHost::make_unkillable(uint64_t until) {
   impl_->host.unkillable_until = std::max(impl_->host.unkillable_until, until);
 }

@@ -122,6 +122,8 @@ class ComputeHost {
   void set_disk_hung(bool hung);
   // Until then, SIGKILL stops a job's processes from working, but they do not exit.
   void make_unkillable(uint64_t until);
+  // Until then, no job can start here, as with a stale mount. Running jobs can start steps.
+  void fail_launches(uint64_t until);
 
  private:
   class Impl;

@@ -27,8 +27,9 @@ struct SharedHost {
   std::string data_dir = "/var/lib/xce";
   std::string boot_id = {};
   SimulatedGpus gpus{options.attrs};
-  uint64_t unkillable_until = 0;    // see ComputeHost::make_unkillable()
-  bool is_stopping_worker = false;  // see ComputeHost::stop_worker()
+  uint64_t unkillable_until = 0;     // see ComputeHost::make_unkillable()
+  uint64_t launches_fail_until = 0;  // see ComputeHost::fail_launches()
+  bool is_stopping_worker = false;   // see ComputeHost::stop_worker()
   // The launcher, the shepherds and the guards are threads of this. Null while the power is off.
   std::unique_ptr<Process> jobs = nullptr;
   // By PID. An entry is removed when all of its processes have ended.

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "e2e/sim/fault_sim/hosts/job_run.h"
 #include "model/codes/devices.h"
+#include "model/codes/worker.h"
 #include "worker/lifecycle/orders.h"
 #include "worker/lifecycle/prologs.h"
 
@@ -79,6 +80,12 @@ class SimulatedJobHost final : public worker::JobHost {
   }
 
   Preparation prepare(const worker::Launch& launch, Key job, worker::HeldResources held) override;
+  void watch_failed_launch(const JobSpec& /*job*/, const CodedText& /*error*/) override {
+    awaits_repair_ = true;
+  }
+  bool take_launch_repair() override {
+    return !launches_fail() && std::exchange(awaits_repair_, false);
+  }
   void release(Key key) override;
   void remove(Key key) override {
     if (host_->disk.write()) data_.jobs.erase(key);
@@ -154,6 +161,7 @@ class SimulatedJobHost final : public worker::JobHost {
   }
 
  private:
+  bool launches_fail() const { return host_->world->now() < host_->launches_fail_until; }
   JobRun* find(int32_t pid) const {
     const auto found = host_->runs.find(pid);
     return found == host_->runs.end() || process_->ending() ? nullptr : found->second.get();
@@ -180,7 +188,7 @@ class SimulatedJobHost final : public worker::JobHost {
   // Events and threads that can outlive this object hold a weak pointer to this.
   const std::shared_ptr<bool> lifetime_ = std::make_shared<bool>();
   std::vector<worker::HostEvent> events_;
-  bool woken_ = false;
+  bool woken_ = false, awaits_repair_ = false;
   uint64_t cluster_id_ = 0;
   std::map<Key, int32_t> watched_;
   worker::Prologs prologs_;
@@ -190,6 +198,9 @@ class SimulatedJobHost final : public worker::JobHost {
 Preparation SimulatedJobHost::prepare(const worker::Launch& launch, Key job,
                                       worker::HeldResources /*held*/) {
   if (!host_->disk.write()) return {Preparation::Result::kWait};
+  if (launches_fail() && launch.job.spec.step == nullptr)
+    return {Preparation::Result::kRefused,
+            code::kWorkDirUnusable("/home", host_->options.attrs.name, "Stale file handle")};
   const std::optional<CodedText> obstacle =
       host_->gpus.obstacle_to(launch.job.allocs.front(), launch.job.spec.step != nullptr);
   if (!obstacle) return {Preparation::Result::kWait};

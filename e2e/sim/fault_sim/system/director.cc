@@ -20,6 +20,7 @@ bool suits(EventKind kind, const Job& job) {
     case EventKind::kPoolHost:
     case EventKind::kReclaim:
     case EventKind::kStep: return has_hosts(job.state);
+    case EventKind::kCannotLaunch: return is_waiting(job.state);
     case EventKind::kGpuFault:
       return has_hosts(job.state) &&
              (!job.spec.gres.empty() || !job.spec.options->total_gpus.empty());

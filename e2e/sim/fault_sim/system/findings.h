@@ -32,6 +32,7 @@ namespace xce::sim {
   F(kRecoveryTime, "recovery-time")       \
   F(kReboot, "reboot")                    \
   F(kRemovedHost, "removed-host")         \
+  F(kLaunch, "launch")                    \
   F(kJoinedHost, "joined-host")           \
   F(kTimeLimit, "time-limit")             \
   F(kUserHold, "user-hold")               \

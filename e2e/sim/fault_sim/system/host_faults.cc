@@ -108,6 +108,10 @@ void HostFaults::hit(EventKind kind, const std::string& host, Random& random, ui
     case EventKind::kSlowHostDisk: return hold(host, kSlowDisk, duration);
     case EventKind::kHungHostDisk: return hold(host, kHungDisk, duration);
     case EventKind::kGpuFault: return fail_gpu(host, random, duration);
+    case EventKind::kCannotLaunch:
+      scene_.troubles.begin(Trouble::kCannotLaunch, host, duration);
+      end_time_ = std::max(end_time_, scene_.world.now() + duration);
+      return machine.fail_launches(scene_.world.now() + duration);
     case EventKind::kUnkillable:
       scene_.troubles.begin(Trouble::kUnkillable, host, duration);
       end_time_ = std::max(end_time_, scene_.world.now() + duration);

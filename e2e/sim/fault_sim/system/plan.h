@@ -51,6 +51,7 @@ namespace xce::sim {
   F(kHostClock, "host-clock", kHostFault, 1)                \
   F(kGpuFault, "gpu-fault", kHostFault, 4)                  \
   F(kUnkillable, "unkillable", kHostFault, 1)               \
+  F(kCannotLaunch, "cannot-launch", kHostFault, 3)          \
   F(kControllerFault, "controller-fault", kClusterFault, 5) \
   F(kOutage, "outage", kClusterFault, 2)                    \
   F(kLongOutage, "long-outage", kClusterFault, 1)           \

@@ -13,6 +13,7 @@
 #include "e2e/sim/fault_sim/system/director.h"
 #include "e2e/sim/fault_sim/system/gpu_usage_checks.h"
 #include "e2e/sim/fault_sim/system/join_checks.h"
+#include "e2e/sim/fault_sim/system/launch_checks.h"
 #include "e2e/sim/fault_sim/system/log_observer.h"
 #include "e2e/sim/fault_sim/system/notice_checks.h"
 #include "e2e/sim/fault_sim/system/outcome_checks.h"
@@ -65,6 +66,7 @@ class SystemRun {
       plan_checks_.applied(entry, applied);
       reboots_.applied(entry, applied);
       removals_.applied(entry, applied);
+      check_launches(scene_, entry, applied);
       if (cloud_) pool_checks_.applied(entry, applied);
       if (cloud_) cloud_->applied(applied);
     });

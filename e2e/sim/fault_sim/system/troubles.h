@@ -29,8 +29,9 @@ struct Trouble {
     kDamage,     // the host lost a shepherd or its data directory
     kRebooting,  // the controllers expect its silence, so it is not part of a mass silence
     kFailedGpu,
-    kWarnedGpu,   // it must get no new jobs, and is no excuse for losing one
-    kUnkillable,  // SIGKILL does not end the host's jobs
+    kWarnedGpu,     // it must get no new jobs, and is no excuse for losing one
+    kUnkillable,    // SIGKILL does not end the host's jobs
+    kCannotLaunch,  // the host cannot enter the directory of any job
   };
   Kind kind = kSilent;
   std::string host;  // of kSilent and the kinds after it

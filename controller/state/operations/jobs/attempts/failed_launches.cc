@@ -12,7 +12,6 @@
 #include "controller/state/operations/jobs/attempts/moves.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
 #include "controller/state/operations/site/charges.h"
-#include "model/codes/worker.h"
 #include "model/fit/containers.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
@@ -97,8 +96,7 @@ bool try_another_host(ApplyContext& context, Job& job, CodedText* reason) {
     return false;
   }
   edit_attempts(job, [&failures](AttemptLog& log) { log.failed_launches = std::move(failures); });
-  give_back(context, job,
-            bounded_reason(tables, code::kTryingAnotherHost(name, reason->code(), *reason)));
+  give_back(context, job, *reason);  // with its own code, by which private details are hidden
   tables.jobs.set_avoided(job, {fold(failed), context.now_ms + kAvoidAfterLaunchMs});
   kill_steps(context, job);
   return true;
