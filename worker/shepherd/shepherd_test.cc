@@ -115,6 +115,7 @@ TEST_F(ShepherdTest, SeparateOutputFilesAndInput) {
 TEST_F(ShepherdTest, ALaterAttemptKeepsTheOutputOfTheEarlier) {
   std::ofstream(work_ + "/xce-17.out") << "first\n";
   spec_.job.attempt = 2;
+  spec_.job.starts = 1;
   spec_.args = {"echo", "second"};
   run();
   EXPECT_EQ(output("xce-17.out"), "first\nsecond\n");

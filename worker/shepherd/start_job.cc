@@ -23,7 +23,6 @@
 #include "common/base/resource_limits.h"
 #include "common/base/unique_fd.h"
 #include "model/codes/worker.h"
-#include "model/types/attempt_numbers.h"
 #include "model/types/host_names.h"
 #include "submission/sheet/output_names.h"
 #include "model/stream/open_mode.h"
@@ -149,10 +148,15 @@ bool is_ours(const std::string& entry) {
   _exit(127);
 }
 
+// An attempt that its host returned has used a number, but the job has not run.
+bool empties_output(const Job& job) {
+  return truncates_output(job.spec.options, job.starts != 0 || !job.attempts->earlier.empty());
+}
+
 // The sizes of the output files, which are open as descriptors 1 and 2, unless they will be emptied.
 OutputStart output_start_of(const Job& job) {
   struct stat out {}, err {};
-  if (truncates_output(job.spec.options, has_earlier_attempt(job))) return {};
+  if (empties_output(job)) return {};
   if (fstat(1, &out) != 0 || fstat(2, &err) != 0) return {};
   return {true, static_cast<uint64_t>(out.st_size), static_cast<uint64_t>(err.st_size)};
 }
@@ -375,7 +379,7 @@ void become_job(FirstProcess&& p) {
   }
   report_ready(p.socket, p.asks, output_start_of(spec.job));
   // Not before it may start: by now a later attempt might write there.
-  const bool anew = truncates_output(spec.job.spec.options, has_earlier_attempt(spec.job));
+  const bool anew = empties_output(spec.job);
   for (const int fd : {1, 2}) {
     if (anew && ftruncate(fd, 0) != 0) continue;  // no plain file
   }
