@@ -202,6 +202,43 @@ TEST_F(Reservations, MaintenanceOverridesOthersAndCoversNewHosts) {
   EXPECT_TRUE(starts(c.run(bob(), job_in("m")).job));
 }
 
+TEST(Timetable, KeepsItsLocalTimeWhenTheClocksChange) {
+  constexpr int64_t kHour = 3'600'000, kWeek = 168 * kHour;
+  constexpr int64_t kMonday = 1'799'020'800'000;  // 2027-01-04, 00:00 UTC
+  Reservation course = make("r", {}, kMonday + 8 * kHour, kMonday + 9 * kHour, {}).reservation;
+  course.repeat = Repetition::kWeekly;
+  Reservation earlier = course;
+  earlier.start_ms -= kHour;
+  earlier.end_ms -= kHour;
+  EXPECT_FALSE(Timetable(course).meets(Timetable(earlier), kMonday));
+  course.time_zone = "CET-1CEST,M3.5.0,M10.5.0/3";
+  EXPECT_TRUE(Timetable(course).meets(Timetable(earlier), kMonday)) << "in summer";
+  for (const auto& [weeks, hour] : {std::pair{11, 8}, {12, 7}, {42, 7}, {43, 8}}) {
+    const int64_t start_ms = kMonday + weeks * kWeek + hour * kHour;
+    for (const int64_t time_ms : {start_ms - kWeek + 2 * kHour, start_ms + kHour - 1})
+      EXPECT_EQ(Timetable(course).next(time_ms).start_ms, start_ms) << weeks;
+  }
+}
+
+TEST(ReservationMembers, NeedBothListsWithUserAndAccount) {
+  struct Member {
+    std::string user, account;
+    bool user_in(const std::vector<std::string>& names) const { return names == std::vector{user}; }
+    bool queue_in(const std::vector<std::string>&) const { return false; }
+    bool account_in(const std::vector<std::string>& names) const {
+      return names == std::vector{account};
+    }
+  };
+  Reservation exam = make("r", {}, 0, 1, {"ann"}).reservation;
+  exam.accounts = {"chem"};
+  for (const bool both : {false, true}) {
+    exam.user_and_account = both;
+    EXPECT_TRUE(is_reservation_member(exam, Member{"ann", "chem"}));
+    EXPECT_EQ(is_reservation_member(exam, Member{"bob", "chem"}), !both);
+    EXPECT_EQ(is_reservation_member(exam, Member{"ann", "bio"}), !both);
+  }
+}
+
 TEST(Timetable, CountsWeekdaysAtItsOffsetFromUtc) {
   constexpr int64_t kHour = 3'600'000;
   Reservation late = make("r", {}, 47 * kHour, 48 * kHour, {}).reservation;  // Friday, 23:00 UTC
