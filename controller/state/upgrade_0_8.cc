@@ -4,12 +4,16 @@
 #include <cstddef>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "controller/state/compat/file_patterns.h"
 #include "controller/state/operations/jobs/admission/holds.h"
+#include "controller/state/operations/jobs/admission/start_rules.h"
 #include "controller/state/operations/site/reservations.h"
 #include "controller/state/operations/site/resource_limits.h"
+#include "model/accounting/inheritance.h"
+#include "model/codes/rules.h"
 
 namespace xce::state {
 namespace {
@@ -151,6 +155,57 @@ void count_footprints_in_limits(ApplyContext& context, std::vector<std::string>*
   recounted.report(lines);
 }
 
+// A list of today's QOS would also set a default, and a cluster without accounts has no lists.
+void keep_qos_open(ApplyContext& context, std::vector<std::string>* lines) {
+  PolicyTable& policies = context.tables.policies;
+  bool lacks_list = !policies.has(PolicyKind::kAssociation);
+  std::vector<Policy> all_qos;
+  for (const auto& [key, policy] : policies.all()) {
+    context.count_progress();
+    const Association& of = policy.association;
+    if (policy.kind == PolicyKind::kQos && policy.qos.name != kNormalQos) all_qos.push_back(policy);
+    if (policy.kind == PolicyKind::kAssociation && !lacks_list)
+      lacks_list = allowed_qos(account_chain(policies.all(), of.account, of.user)).empty();
+  }
+  if (!lacks_list) return;
+  Affected opened("QOS that are now marked as for everyone, because some users have no list");
+  for (Policy& policy : all_qos) {
+    policy.qos.for_everyone = true;
+    opened.add(policy.qos.name);
+    context.touch(policies.put(std::move(policy)));
+  }
+  opened.report(lines);
+}
+
+// Earlier releases did not record by which group a job was admitted, so such jobs are not checked.
+void keep_access_by_groups(ApplyContext& context, std::vector<std::string>* lines) {
+  Tables& tables = context.tables;
+  Affected stopped("waiting jobs that have lost their access, and will not start");
+  for (const auto& record : tables.jobs.all()) {
+    context.count_progress();
+    if (record.second == nullptr || is_ended(record.second->state)) continue;
+    Job& job = *record.second;
+    if (job.spec.step) continue;
+    std::vector<std::string> queues = job.spec.options->queues;
+    queues.push_back(job.spec.queue);
+    const bool needs_groups = absl::c_any_of(queues, [&](const std::string& queue) {
+      return lost_access(tables, job.spec, queue).is(code::kQueueGroupsChanged);
+    });
+    if (!needs_groups) {
+      if (is_waiting(job.state) && !lost_access(tables, job.spec, job.spec.queue).empty())
+        stopped.add(record.first);
+      continue;
+    }
+    JobSpec spec = job.spec;
+    JobOptions options = spec.options;
+    options.access_by_operator = true;
+    spec.options = std::move(options);
+    tables.jobs.set_spec(job, std::move(spec));
+    context.touch(job);
+  }
+  stopped.report(lines);
+}
+
 }  // namespace
 
 std::vector<std::string> upgrade_to_0_8(ApplyContext& context) {
@@ -164,6 +219,8 @@ std::vector<std::string> upgrade_to_0_8(ApplyContext& context) {
   tables.version = kVersion08;
   hold_jobs_without_reservation(context, &lines);
   count_footprints_in_limits(context, &lines);
+  keep_qos_open(context, &lines);
+  keep_access_by_groups(context, &lines);
   for (auto& [name, queue] : tables.queues)
     if (std::exchange(queue.grace_time_is_notice, false)) context.touch(queue);
   if (tables.lineage.restored_ms != 0) {

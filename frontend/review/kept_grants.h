@@ -1,5 +1,5 @@
-// The nearest list of QOS and the nearest limit per user apply. So a member or sub-account with a
-// value of its own keeps it when the account above is restricted. PURE.
+// The nearest limit per user applies. So a member or sub-account with a value of its own keeps it
+// when the account above is restricted. So does a list of QOS that a file for `xce config` sets. PURE.
 #ifndef XCE_FRONTEND_REVIEW_KEPT_GRANTS_H_
 #define XCE_FRONTEND_REVIEW_KEPT_GRANTS_H_
 

@@ -48,6 +48,12 @@ std::string default_qos(const AccountChain& chain) {
   return allowed.empty() ? "" : allowed.front();
 }
 
+bool is_qos_granted(const AccountChain& chain, const Qos& qos) {
+  const std::vector<std::string> allowed = allowed_qos(chain);
+  if (!allowed.empty()) return std::count(allowed.begin(), allowed.end(), qos.name) != 0;
+  return qos.for_everyone || qos.name == kNormalQos || qos.name == default_qos(chain);
+}
+
 Quota user_quota(const AccountChain& chain, const std::string& queue) {
   Quota quota;
   for (const Association* const link : chain)

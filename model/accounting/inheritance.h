@@ -24,8 +24,10 @@ std::string association_key(const std::string& account, const std::string& user 
 AccountChain account_chain(const std::map<std::string, Policy>& policies,
                            const std::string& account, const std::string& user);
 
-// The nearest list of QOS. Empty: every QOS is allowed.
+// The nearest list of QOS. Empty if there is none.
 std::vector<std::string> allowed_qos(const AccountChain& chain);
+// Without a list, only "normal", the default QOS and those for everyone are granted.
+bool is_qos_granted(const AccountChain& chain, const Qos& qos);
 // The QOS of jobs that name none. Empty: they have none.
 std::string default_qos(const AccountChain& chain);
 // The limits of the chain's user, including the defaults of the accounts. With a queue, those that

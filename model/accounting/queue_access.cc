@@ -31,4 +31,15 @@ CodedText queue_refusal(const Queue& queue, const AccountChain& chain, const std
   return {};
 }
 
+CodedText refusal_at_start(const Queue& queue, const AccountChain& chain, const std::string& user,
+                           const std::string& account, const std::string& qos) {
+  if (!queue.allowed_users.empty() && queue.allowed_groups.empty() &&
+      !absl::c_linear_search(queue.allowed_users, user))
+    return code::kQueueAccessDenied(user, queue.name);
+  const bool lists_nothing = queue.allowed_accounts.empty() && queue.denied_accounts.empty() &&
+                             queue.allowed_qos.empty() && queue.denied_qos.empty();
+  if (lists_nothing && (chain.empty() || chain[0]->queues.empty())) return {};  // as in most queues
+  return queue_refusal(queue, chain, user, account, qos.empty() ? kNormalQos : qos);
+}
+
 }  // namespace xce

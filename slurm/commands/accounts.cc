@@ -248,6 +248,7 @@ absl::Status pass_down(const AccountRequest& request, const AccountTable& table,
                  [follows](const Setting& one) { return follows || removes_qos(one); });
     if (passed.empty()) continue;
     records->push_back(policy);
+    records->back().modify_index = 0;  // a removal above it has changed it already
     RETURN_IF_ERROR(apply_settings(passed, table, &records->back()));
   }
   return absl::OkStatus();
@@ -350,7 +351,7 @@ Words AccountTable::usable_qos(const AccountChain& chain) const {
   std::sort(names.begin(), names.end());
   if (!names.empty()) return names;
   for (auto it = all_.lower_bound("qos "); it != all_.end(); ++it)
-    names.push_back(it->second.qos.name);
+    if (is_qos_granted(chain, it->second.qos)) names.push_back(it->second.qos.name);
   return names;
 }
 

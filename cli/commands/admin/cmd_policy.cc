@@ -286,9 +286,12 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
                                                names, options.quiet, change));
   review.report();
   // Scripts get this warning too, because their change has not done all that it seems to.
-  if (verb == kModify && code == kOk && !review.is_active() && !options.quiet)
+  if (verb != kModify || code != kOk || review.is_active() || options.quiet) return code;
+  if (const auto now = session->read<std::vector<Policy>>("", client::policies); now.ok()) {
+    for (const Policy& policy : *now) there[key_of(policy)] = policy;
     for (const std::string& line : kept_grants(before, there))
       complain("warning: " + printable(line));
+  }
   return code;
 }
 

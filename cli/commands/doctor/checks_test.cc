@@ -225,31 +225,17 @@ TEST(Doctor, AcceptsThatPoolsStartAndStopHosts) {
   });
 }
 
-TEST(Doctor, WarnsIfEveryAccountMayUseAQosThatPreempts) {
-  // Adds the QOS "urgent", and an account with each of these lists.
-  const auto with = [](const std::vector<std::vector<std::string>>& lists) {
-    return [lists](MachineFacts&, ClusterFacts& cluster) {
-      Policy urgent, normal;
-      urgent.kind = normal.kind = PolicyKind::kQos;
-      urgent.qos.name = "urgent";
-      urgent.qos.preempts = {normal.qos.name = "normal"};
-      cluster.policies = {urgent, normal};
-      for (const std::vector<std::string>& list : lists) {
-        Policy account;
-        account.kind = PolicyKind::kAssociation;
-        account.association.qos = list;
-        cluster.policies.push_back(account);
-      }
-    };
-  };
-  expect_finding("preemption", kWarn, "QOS urgent", with({}));
-  expect_finding("preemption", kWarn, "QOS urgent", with({{}, {"normal", "urgent"}}));
+TEST(Doctor, WarnsIfAQosThatPreemptsIsForEveryone) {
+  Policy urgent;
+  urgent.kind = PolicyKind::kQos;
+  urgent.qos.name = "urgent";
+  urgent.qos.preempts = {"normal"};
   Site site = healthy_site();
-  with({{"normal"}, {"normal", "urgent"}})(site.machine, site.cluster);
+  site.cluster.policies = {urgent};
   EXPECT_TRUE(complaints(site).empty());
-  with({})(site.machine, site.cluster);
-  site.cluster.hides_accounts = true;
-  EXPECT_TRUE(complaints(site).empty()) << "the hidden accounts may have lists";
+  urgent.qos.for_everyone = true;
+  expect_finding("preemption", kWarn, "QOS urgent",
+                 [&](MachineFacts&, ClusterFacts& cluster) { cluster.policies = {urgent}; });
 }
 
 TEST(Doctor, DoesNotJudgeALoginHostAsAWorker) {

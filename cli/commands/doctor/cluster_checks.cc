@@ -130,23 +130,12 @@ void check_pools(const ClusterFacts& cluster, Check check) {
 }
 
 void check_preemption(const ClusterFacts& cluster, Check check) {
-  std::vector<std::string> open;  // the QOS that preempt, and that no list so far has left out
-  for (const Policy& policy : cluster.policies)
-    if (policy.kind == PolicyKind::kQos && !policy.qos.preempts.empty())
-      open.push_back(policy.qos.name);
-  if (open.empty() || cluster.hides_accounts) return;
   for (const Policy& policy : cluster.policies) {
-    const std::vector<std::string>& allowed = policy.association.qos;
-    if (allowed.empty()) continue;  // it has the list of an account above it, or none
-    const auto is_left_out = [&allowed](const std::string& name) {
-      return std::find(allowed.begin(), allowed.end(), name) == allowed.end();
-    };
-    open.erase(std::remove_if(open.begin(), open.end(), is_left_out), open.end());
-  }
-  for (const std::string& name : open) {
-    check.warning(StrCat("every user may use the QOS ", name, ", which preempts other jobs"),
-                  "give accounts a list of QOS without it, as in 'xce account modify NAME --qos "
-                  "normal'; see docs/admin/accounts.md");
+    if (!policy.qos.for_everyone || policy.qos.preempts.empty()) continue;
+    const std::string& name = policy.qos.name;
+    check.warning(StrCat("the QOS ", name, " is for everyone, and preempts other jobs"),
+                  StrCat("grant it with 'xce account modify NAME --qos normal,", name,
+                         "', and run 'xce qos modify ", name, " --for-everyone no'"));
   }
   check.otherwise_ok("no QOS that preempts is open to every user");
 }

@@ -163,7 +163,7 @@ class RolesTest(unittest.TestCase):
         self.refuses(self.head, f"xce kill {self.submit(self.rival)}", DENIED)
 
     def test_a_coordinator_uses_sacctmgr(self) -> None:
-        self.admin("xce qos add high")  # the cluster then lacks the QOS "normal"
+        self.admin("xce qos add high --for-everyone yes")  # and no QOS "normal"
         self.admin("sacctmgr -i add coordinator account=lab names=daemon")
         self.head("sacctmgr -i add account optics parent=lab")
         self.head("sacctmgr -i add user mail account=optics qos=high maxjobs=2")

@@ -42,7 +42,7 @@ class DemandTest(PoolCase):
 
     def test_a_hold_a_dependency_or_a_limit_starts_no_host(self) -> None:
         pool = self.add_pool("p", 4, idle=60)
-        self.cluster.run("xce", "qos", "add", "single", "--max-running=1")
+        self.cluster.run("xce", "qos", "add", "single", "--max-running=1", "--for-everyone=yes")
         held = self.cluster.sbatch("true", "--hold")
         dependent = self.cluster.sbatch("true", f"--dependency=afterok:{held}")
         first, second = (self.cluster.sbatch(UNTIL_END, "--qos=single") for _ in range(2))

@@ -91,6 +91,7 @@ CodedText reason_without_queue(const View& view, const Limit& limit) {
       return limit.needed_s == 0 ? code::kJobBudgetNeedsLimit(kind, name, resource)
                                  : code::kOverJobBudget(kind, name, resource, limit.most,
                                                         minutes_rounded_up(limit.needed_s));
+    case Limit::kAccess:
     case Limit::kOther: break;
   }
   return {};

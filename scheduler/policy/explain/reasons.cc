@@ -14,6 +14,7 @@
 #include "model/codes/parts.h"
 #include "model/codes/placement.h"
 #include "model/codes/pools.h"
+#include "model/codes/rules.h"
 #include "model/codes/scheduler.h"
 #include "model/fit/containers.h"
 #include "model/types/gpu_fractions.h"
@@ -260,6 +261,10 @@ CodedText with_obstacles(const CodedText& busy, const Survey& s, const Demand& a
 }
 
 CodedText limit_words(const View& view, const ClassKey& key, const Limit& limit, int64_t now_ms) {
+  if (limit.of == Limit::kAccess) {
+    const Queue& queue = *view.queue(static_cast<NameId>(limit.holder.name));
+    return code::kAccessWithdrawn(access_refusal(view, key, queue).text());
+  }
   if (limit.why != Why::kReservation) return limit_reason(view, limit);
   const HostReservation* in = view.reservation(key);
   const std::string& name = key.terms->reservation;

@@ -36,6 +36,21 @@ TEST(Quotas, OfAnAccountItsPartsAndItsUsers) {
   EXPECT_THAT(s.round(), ElementsAre(5));
 }
 
+TEST(Quotas, AJobWaitsWhileItsQueueExcludesItsAccount) {
+  Story s;
+  s.host("h1", 2);
+  for (JobId id = 1; id <= 3; ++id) charge(&s, id, id == 2 ? "bio" : "chem");
+  s.options(4, 1, [](JobOptions& o) { o.access_by_operator = true; }).spec.account = "chem";
+  s.queue(s.jobs[1].spec.queue).allowed_accounts = {"bio"};
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(2, 4));
+  EXPECT_THAT(s.reason(1), HasSubstr("does not accept account 'chem'"));
+  s.end(2);
+  s.queue(s.jobs[1].spec.queue).allowed_accounts.clear();
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(1));
+}
+
 TEST(Quotas, TasksSpreadOverAsManyHostsAsTheLimitsAllow) {
   for (const QuotaField field : {&Quota::max_nodes, &Quota::max_hosts}) {
     Story s;

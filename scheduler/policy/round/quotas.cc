@@ -7,7 +7,9 @@
 #include <tuple>
 #include <utility>
 
+#include "model/accounting/queue_access.h"
 #include "model/accounting/quota.h"
+#include "model/codes/site.h"
 #include "model/types/gpu_fractions.h"
 #include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/allowance.h"
@@ -134,6 +136,14 @@ void check_amounts(const View& view, const ClassKey& key, const GetJob& get_job,
   });
 }
 
+bool check_access(const View& view, const ClassKey& key, const Holder& in_queue,
+                  const Report& report) {
+  const CodedText why = access_refusal(view, key, *view.queue(static_cast<NameId>(in_queue.name)));
+  return why.empty() ||
+         report({why.is(code::kQueueRejectsQos) ? Why::kQosLimit : Why::kAccountLimit,
+                 Limit::kAccess, 0, in_queue});
+}
+
 // The queues in which a job has parts, but does not count. False: `report` has asked to stop.
 bool check_part_queues(const View& view, const ClassKey& key, const Report& report) {
   const uint32_t time_s = view.rules().time_limit_s(key);
@@ -143,6 +153,7 @@ bool check_part_queues(const View& view, const ClassKey& key, const Report& repo
     if (queue == nullptr || id == key.queue) continue;
     const Holder holder{Holder::kQueue, id};
     if (!queue->active && !report({Why::kQueueStopped, Limit::kOther, 0, holder})) return false;
+    if (!check_access(view, key, holder, report)) return false;
     if (queue->max_time_s != 0 && (time_s == 0 || time_s > queue->max_time_s) &&
         !key.admin_time_limit &&
         !report({Why::kQueueLimit, Limit::kTime, queue->max_time_s, holder}))
@@ -163,6 +174,7 @@ void check_class(const View& view, const ClassKey& key, const Report& report) {
   if (queue != nullptr && !queue->active &&
       !report({Why::kQueueStopped, Limit::kOther, 0, in_queue}))
     return;
+  if (queue != nullptr && !check_access(view, key, in_queue, report)) return;
   if (queue != nullptr && queue->max_time_s != 0 && key.time_limit_s > queue->max_time_s &&
       !key.admin_time_limit &&
       !report({Why::kQueueLimit, Limit::kTime, queue->max_time_s, in_queue}))
@@ -200,6 +212,14 @@ bool may_get_more(const View& view, const ClassKey& key) {
 }
 
 }  // namespace
+
+CodedText access_refusal(const View& view, const ClassKey& key, const Queue& queue) {
+  if (key.any_access) return {};
+  const AccountChain chain =
+      key.account == 0 ? AccountChain() : view.rules().accounts().chain({key.user, key.account});
+  return refusal_at_start(queue, chain, view.name(key.user), view.name(key.account),
+                          view.name(key.qos));
+}
 
 bool is_limited(const View& view, const Holder& holder, const Quota& quota) {
   return has_limits(quota) || view.budgets(holder) || !view.rules().gres_limits(holder).empty();

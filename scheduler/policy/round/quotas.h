@@ -32,6 +32,7 @@ struct Limit {
     kJobSize,
     kBudget,
     kJobBudget,
+    kAccess,  // the queue in `holder` no longer admits the job
   } of = kOther;
   uint64_t most = 0;                         // of a budget: minutes
   Holder holder;                             // whose limit it is
@@ -43,7 +44,7 @@ struct Limit {
   // Whether the end of running jobs lifts it.
   bool passes_with_time() const {
     return of != kOther && of != kHosts && of != kTime && of != kJobSize && of != kBudget &&
-           of != kJobBudget;
+           of != kJobBudget && of != kAccess;
   }
 };
 
@@ -63,7 +64,9 @@ double load_on_limits(const View& view, const ClassKey& key, const JobUse& job,
 uint32_t limited_place_of(const View& view, const ClassKey& key, const HostSlot& host);
 // Judges by the least that a job of this class gets.
 Limit limit_of(const View& view, const ClassKey& key);
-// The same, but it returns every limit.
+// Why the queue no longer admits such jobs, or nothing.
+CodedText access_refusal(const View& view, const ClassKey& key, const Queue& queue);
+// As limit_of(), but it returns every limit.
 std::vector<Limit> limits_of(const View& view, const ClassKey& key);
 bool is_limited(const View& view, const Holder& holder, const Quota& quota);
 // The same for any holder of the job.

@@ -18,7 +18,7 @@ auto scalars(const ClassKey& k) {
   return std::tie(k.queue, k.negated_priority, k.user, k.nodes, k.time_limit_s, k.grace_s,
                   k.limited_array, k.array_limit, k.need.cpus, k.need.memory_mb, k.need.exclusive,
                   k.account, k.qos, k.need.tasks, k.need.all_memory, k.need.whole_host,
-                  k.need.memory_per_cpu_mb, k.admin_time_limit, k.requeued.behind_job,
+                  k.need.memory_per_cpu_mb, k.admin_time_limit, k.any_access, k.requeued.behind_job,
                   k.requeued.time_s, k.other_queue, k.late_s, k.default_time,
                   k.need.tasks_per_share, k.need.default_memory);
 }

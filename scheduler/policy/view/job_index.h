@@ -46,6 +46,7 @@ struct ClassKey : Demand {
   uint32_t array_limit = 0;
   fit::DefaultTime default_time = fit::DefaultTime::kNever;
   bool admin_time_limit = false;  // AttemptLog::admin_time_limit
+  bool any_access = false;        // needs_no_access()
   bool other_queue = false;       // the jobs also wait in their own queue, in another class
   Requeued requeued;
   // If age counts: the second at which the jobs became eligible, unless that was their submission.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/hash.h"
+#include "model/accounting/queue_access.h"
 #include "model/types/pauses.h"
 #include "model/types/precedence.h"
 #include "scheduler/policy/view/restart_delay.h"
@@ -89,6 +90,7 @@ ClassKey JobReader::class_of(const JobSpec& spec, bool heard) {
   key.negated_priority = -static_cast<int64_t>(spec.priority);
   key.time_limit_s = spec.time_limit_s;
   key.grace_s = spec.recovery->grace_s;
+  key.any_access = needs_no_access(spec);
   return key;
 }
 

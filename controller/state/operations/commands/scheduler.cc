@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "controller/state/operations/jobs/admission/admission.h"
+#include "controller/state/operations/jobs/admission/start_rules.h"
 #include "controller/state/operations/jobs/attempts/attempts.h"
 #include "controller/state/operations/jobs/admission/deadlines.h"
 #include "controller/state/operations/jobs/admission/fitting.h"
@@ -107,6 +108,7 @@ int place_one(ApplyContext& context, const Dispatch& item, uint64_t term) {
     return E_XCE_STALE;
   if (moved && leave_unless_admitted(context, item.job, chosen)) return E_XCE_STALE;
   if (job->spec.step || !has_shape(item.allocs, job->spec)) return E_XCE_INVALID;
+  if (withhold_without_access(context, item.job, chosen)) return E_XCE_STALE;
   const auto queue = context.tables.queues.find(job->spec.queue);
   if (queue != context.tables.queues.end() && !queue->second.active) return E_XCE_STALE;
   if (fit::has_part_queues(job->spec) && !part_queues_permit_start(context, item.job))
@@ -168,15 +170,18 @@ void evict(ApplyContext& context, const Eviction& eviction) {
                   queue == context.tables.queues.end() ? 0 : queue->second.preempt_notice_s);
 }
 
-// No job is stopped for one whose parts' queues would then refuse its start. Returns the status of
-// each eviction, or nothing if none was refused for that reason.
+// No job is stopped for one whose start would then be refused for its access or its parts' queues.
+// Returns the status of each eviction, or nothing if none was refused for that reason.
 std::vector<int> evict_all(ApplyContext& context, const std::vector<Eviction>& evictions) {
   std::map<JobId, bool> may_start;  // asked once, because a refusal can change the job's queue
   std::vector<int> statuses;
   for (const Eviction& eviction : evictions) {
     const auto [answer, is_new] = may_start.emplace(eviction.for_job, true);
     const Job* const waiting = is_new ? context.tables.jobs.find(eviction.for_job) : nullptr;
-    if (waiting != nullptr && fit::has_part_queues(waiting->spec)) {
+    if (waiting != nullptr && waiting->state == JobState::kPending && !waiting->spec.step &&
+        withhold_without_access(context, eviction.for_job, std::string(waiting->spec.queue))) {
+      answer->second = false;
+    } else if (waiting != nullptr && fit::has_part_queues(waiting->spec)) {
       answer->second = waiting->state == JobState::kPending &&
                        part_queues_permit_start(context, eviction.for_job);
     }

@@ -19,6 +19,7 @@
 #include "model/accounting/queue_limits.h"
 #include "model/accounting/quota.h"
 #include "model/codes/oversized.h"
+#include "model/codes/rules.h"
 #include "model/codes/site.h"
 
 namespace xce::state {
@@ -269,6 +270,9 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
     const std::vector<std::string> allowed = allowed_qos(chain);
     if (!exists || (!administrator && !allowed.empty() && !is_one_of(allowed, qos)))
       return refuse(exists ? code::kQosAccessDenied(qos) : code::kJobQosNotFound(qos));
+    if (!administrator && tables.follows(rule::kGrantedQos) &&
+        !is_qos_granted(chain, *policies.qos(qos)))
+      return refuse(code::kQosNotGranted(qos));
   }
   const Queue& queue = tables.queues.at(spec.queue);
   if (qos.empty() && implicit_qos) qos = kNormalQos;

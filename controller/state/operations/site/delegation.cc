@@ -93,12 +93,20 @@ std::string excess_in_limits(const AccountChain& top, const Association& old,
   return excess;
 }
 
-std::string excess_in_qos(const AccountChain& top, const Association& old,
+std::string excess_in_qos(const Tables& tables, const AccountChain& top, const Association& old,
                           const Association& wanted) {
   const std::vector<std::string> allowed = allowed_qos(top);
   for (const std::string& qos : wanted.qos)
     if (!allowed.empty() && !is_one_of(allowed, qos) && !is_one_of(old.qos, qos))
       return absl::StrCat("it may not use QOS ", qos);
+  if (!allowed.empty() || !tables.follows(rule::kGrantedQos)) return "";
+  std::vector<std::string> named = wanted.qos;
+  if (wanted.default_qos != old.default_qos) named.push_back(wanted.default_qos);
+  for (const std::string& name : named) {
+    const Qos* const qos = tables.policies.qos(name);
+    if (qos != nullptr && !is_qos_granted(top, *qos) && !is_one_of(old.qos, name))
+      return absl::StrCat("it may not use QOS ", name);
+  }
   return "";
 }
 
@@ -267,7 +275,7 @@ Result check_delegation(const Tables& tables, const Identity& who, const PolicyC
   if (Result r = check_tree_size(tables, *top, there, wanted); r.status != 0) return r;
   const AccountChain chain = account_chain(policies.all(), top->account, "");
   for (const std::string& excess :
-       {excess_in_limits(chain, old, wanted), excess_in_qos(chain, old, wanted),
+       {excess_in_limits(chain, old, wanted), excess_in_qos(tables, chain, old, wanted),
         excess_in_shares(*top, there, wanted), excess_in_guarantees(*top, old, wanted),
         excess_by_move(tables, *top, old, wanted)}) {
     if (!excess.empty()) return refuse(code::kMoreThanAccountHas(excess, top->account));

@@ -14,6 +14,7 @@
 #include "controller/state/operations/site/preemption_rights.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/operations/site/resource_limits.h"
+#include "controller/state/operations/site/withdrawn_qos.h"
 #include "controller/state/tables/tables.h"
 #include "model/accounting/budget.h"
 #include "model/accounting/inheritance.h"
@@ -290,7 +291,13 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
     }
   }
   take_over_status(context, &wanted);
+  const bool may_withdraw = there != nullptr && wanted.kind == PolicyKind::kAssociation &&
+                            of.user.empty() && context.tables.follows(rule::kQosWithdrawnBelow);
+  const std::string account = of.account;
+  const auto granted =
+      may_withdraw ? granted_qos(context.tables, account) : std::vector<std::string>();
   context.touch(policies.put(std::move(wanted), [&context] { context.count_progress(); }));
+  if (may_withdraw) withdraw_qos_below(context, account, granted);
   if (is_topology) locate_all_hosts(context);
   if (control.reset_used) reset_used(context, key);
   return {};

@@ -55,6 +55,7 @@ PolicyControl put_qos() {
   control.complete = control.with_job_limits = true;
   control.policy.kind = PolicyKind::kQos;
   control.policy.qos.name = kQosName;
+  control.policy.qos.for_everyone = true;
   return control;
 }
 

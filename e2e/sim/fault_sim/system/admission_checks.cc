@@ -150,6 +150,7 @@ std::string excess_in(const Scene& scene, const Scope& scope, uint64_t jobs, uin
 std::string exceeded_limit(const Scene& scene, const Job& job) {
   const Queue& queue = scene.state.queues().at(job.spec.queue);
   if (!queue.active) return "its queue is stopped";
+  if (excludes(queue, job.spec)) return "its user may no longer use its queue";
   if (job.spec.time_limit_s != 0 && too_long(job.spec, queue.max_time_s) &&
       !job.attempts->admin_time_limit)
     return "it exceeds its queue's time limit";
@@ -268,6 +269,12 @@ void check_precedence(Scene& scene, const JobFacts& job) {
 
 }  // namespace
 
+bool excludes(const Queue& queue, const JobSpec& spec) {
+  return queue.allowed_users.size() + queue.allowed_groups.size() != 0 && spec.user != "root" &&
+         !spec.options->access_by_operator && !contains(queue.allowed_users, spec.user) &&
+         !contains(queue.allowed_groups, spec.user);
+}
+
 bool has_guarantee_over(const Scene& scene, const JobSpec& job, const JobSpec& victim) {
   if (job.account.get() == victim.account.get()) return false;
   for (const Rights& rights : scene.rights)
@@ -347,7 +354,7 @@ bool is_held_by_limit(const Scene& scene, const Job& job) {
   };
   const auto admits = [&](const auto& named) {
     const Queue& queue = named.second;
-    return is_in_queue(job, queue.name) && queue.active &&
+    return is_in_queue(job, queue.name) && queue.active && !excludes(queue, spec) &&
            !any_is_full(queue_scopes(queue, spec.user)) &&
            !any_is_full(account_scopes(scene, spec, queue));
   };

@@ -37,6 +37,9 @@ uint64_t charged_cpu_s(const Scene& scene);
 // The log entry that released these attempts charged `cpu_s` to the account.
 void check_charge(Scene& scene, const std::vector<const AttemptFacts*>& released, uint64_t cpu_s);
 
+// Whether the queue's users and groups exclude the job. Each user has a group of the same name.
+bool excludes(const Queue& queue, const JobSpec& spec);
+
 }  // namespace xce::sim
 
 #endif  // XCE_E2E_SIM_FAULT_SIM_SYSTEM_ADMISSION_CHECKS_H_

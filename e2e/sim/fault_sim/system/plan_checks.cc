@@ -8,10 +8,12 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "e2e/sim/fault_sim/system/admission_checks.h"
 #include "e2e/sim/planning/preemption_checks.h"
 #include "e2e/sim/planning/reason_checks.h"
 #include "e2e/sim/planning/start_checks.h"
 #include "model/codes/gpu_usage.h"
+#include "model/types/job_queues.h"
 
 namespace xce::sim {
 namespace {
@@ -41,7 +43,7 @@ bool is_on_known_hosts(const planning::World& world, const planning::Tenant& job
 }
 
 // The reference has no pauses, epilogs, expedited restarts, segments, limits on time, inherited
-// limits, or reservations that repeat.
+// limits, withdrawn access, or reservations that repeat.
 bool knows(const Job& job) {
   const JobOptions& options = job.spec.options;
   if (has_hosts(job.state))
@@ -77,8 +79,12 @@ bool knows(const planning::Situation& now) {
          absl::c_all_of(now.pending, [](const Job* job) { return knows(*job); }) &&
          absl::c_all_of(now.state.policies(),
                         [](const auto& each) { return knows(each.second); }) &&
-         absl::c_all_of(now.state.queues(), [](const auto& each) {
-           return each.second.active && each.second.max_time_s == 0;
+         absl::c_all_of(now.state.queues(), [&now](const auto& each) {
+           const Queue& queue = each.second;
+           return queue.active && queue.max_time_s == 0 &&
+                  absl::c_none_of(now.pending, [&queue](const Job* job) {
+                    return is_in_queue(*job, queue.name) && excludes(queue, job->spec);
+                  });
          });
 }
 

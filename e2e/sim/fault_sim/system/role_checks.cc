@@ -44,6 +44,12 @@ void change_list(const std::vector<std::string>& added, const std::vector<std::s
   list->insert(added.begin(), added.end());
 }
 
+std::vector<std::string> usable_qos(const Rights& rights, const std::string& account) {
+  for (const Association* const link : rights.path_of(account))
+    if (!link->qos.empty()) return link->qos;
+  return {kQosName, kSlowQos};
+}
+
 // The state shows only the result of a whole entry, so this follows its commands one by one.
 void change_record(const PolicyControl& control, Rights* rights) {
   Association wanted = control.policy.association;
@@ -60,7 +66,17 @@ void change_record(const PolicyControl& control, Rights* rights) {
   if (!control.with_preemption) wanted.guaranteed_cpus = record.guaranteed_cpus;
   wanted.used = control.reset_used ? std::vector<TimeUsed>() : record.used;
   wanted.is_default = wanted.is_default || record.is_default;
+  const std::vector<std::string> had = usable_qos(*rights, key.first);
+  const bool is_changed_account = key.second.empty() && !record.account.empty();
   record = std::move(wanted);
+  if (!is_changed_account) return;
+  const std::vector<std::string> has = usable_qos(*rights, key.first);
+  const auto is_lost = [&](const std::string& qos) {
+    return absl::c_linear_search(had, qos) && !absl::c_linear_search(has, qos);
+  };
+  for (auto& [other_key, other] : rights->records)
+    if (absl::c_linear_search(rights->path_of(other.account), &record))
+      other.qos.erase(std::remove_if(other.qos.begin(), other.qos.end(), is_lost), other.qos.end());
 }
 
 // The checks of one entry's commands, in their order.

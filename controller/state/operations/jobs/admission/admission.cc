@@ -11,6 +11,7 @@
 #include "controller/state/operations/jobs/admission/part_queues.h"
 #include "controller/state/operations/jobs/admission/queue_memory.h"
 #include "controller/state/operations/jobs/admission/several_queues.h"
+#include "controller/state/operations/jobs/admission/start_rules.h"
 #include "controller/state/operations/jobs/admission/whole_hosts.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
 #include "controller/state/operations/site/reservations.h"
@@ -56,6 +57,7 @@ Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
   if (result.status != 0) return result;
   add_whole_hosts_of_queue(tables, spec);
   add_memory_rules_of_queue(tables, spec);
+  record_access(tables, admission, spec);
   return result;
 }
 
