@@ -207,6 +207,7 @@ std::string gpu_faults_dir(const Options& options) { return options.data_dir + "
 std::shared_ptr<GpuInventory> make_gpu_inventory(const Options& options) {
   GpuInventory::Options inventory{options.data_dir + "/gpus", boot_id(), options.gres};
   inventory.kernel_log = options.kernel_log;
+  inventory.devices = options.gpu_devices;
   inventory.faults_dir = gpu_faults_dir(options);
   return std::make_shared<GpuInventory>(std::move(inventory));
 }

@@ -142,6 +142,12 @@ ParsedOptions parse_options(int argc, char** argv) {
       "--gres", gres,
       "generic resources to offer, for example gpu:2,disk:10 or gpu:h100:2. GPUs are detected "
       "automatically unless you list them here; use gpu:0 to offer none");
+  std::string gpu_devices;
+  app.add_option("--gpu-devices", gpu_devices,
+                 "offer only the GPUs with these device files, for example /dev/nvidia[1-3]; default: all")
+      ->check([](const std::string& given) {
+        return std::string(HostNames::parse(given).status().message());
+      });
   app.add_option("--features", features,
                  "features that jobs can request, for example infiniband,rack7");
   app.add_option("--address", o.address,
@@ -281,6 +287,7 @@ ParsedOptions parse_options(int argc, char** argv) {
     return parsed;
   }
   o.gres = *resources;
+  o.gpu_devices = HostNames::parse(gpu_devices).value_or(HostNames());
   if (app.count("--max-processes") != 0) o.processes_per_extra_cpu = 0;
   // There is no built-in default, so that a test or a private worker cannot reboot the machine.
   const char* const of_unit = std::getenv("XCE_UNIT_REBOOT_PROGRAM");

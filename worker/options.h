@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "common/base/data_dir.h"
 #include "model/types/host.h"
+#include "model/types/host_names.h"
 
 namespace xce::worker {
 
@@ -38,6 +39,7 @@ struct Options {
   std::string log_format = "auto";
   std::string tls_ca, tls_cert, tls_key;
   std::vector<Gres> gres;
+  HostNames gpu_devices;  // paths; empty: all
   std::vector<std::string> features;
   std::string address;   // numeric; "": the one from which it reaches the controllers
   std::string location;  // "spine1/rack7"; "": the controllers decide

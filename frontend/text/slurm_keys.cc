@@ -278,10 +278,12 @@ constexpr SlurmKeys kSlurmKeys[] = {
      "jobs share hosts unless they or their queue are exclusive"},
 
     {"SelectTypeParameters", "CR_CPU_Memory", kNoEffect, kAlways},
-    {"SelectTypeParameters", "CR_Core_Memory CR_ONE_TASK_PER_CORE CR_Socket_Memory", kNoEquivalent,
+    {"SelectTypeParameters",
+     "CR_Core CR_Core_Memory CR_ONE_TASK_PER_CORE CR_Socket CR_Socket_Memory", kNoEquivalent,
      "XCE allocates single CPUs; jobs get whole cores with --hint=nomultithread"},
-    {"SelectTypeParameters", "CR_Core CR_CPU CR_Memory CR_Socket", kNoEquivalent,
-     "XCE always allocates both single CPUs and memory"},
+    {"SelectTypeParameters", "CR_CPU", kNoEffect,
+     "XCE allocates CPUs, and the queues ignore memory"},
+    {"SelectTypeParameters", "CR_Memory", kNoEquivalent, "XCE always allocates CPUs too"},
     {"SelectTypeParameters", "CR_LLN", kNoEquivalent,
      "submit jobs with --spread-job to spread them over hosts"},
     {"SelectTypeParameters",
@@ -333,12 +335,11 @@ constexpr SlurmKeys kSlurmKeys[] = {
 
     // ---- Nodes
     {"NodeName",
-     "Boards CoresPerSocket CPUs Feature Features Gres NodeName Procs RealMemory Sockets "
-     "SocketsPerBoard SuspendTime ThreadsPerCore TmpDisk Topology",
+     "Boards CoresPerSocket CoreSpecCount CPUs Feature Features Gres MemSpecLimit NodeName Procs "
+     "RealMemory Sockets SocketsPerBoard SuspendTime ThreadsPerCore TmpDisk Topology",
      kConverted},
     {"NodeName", "State", kOptions},
-    {"NodeName", "CoreSpecCount CpuSpecList", kByHand, "offer fewer CPUs with xcecd --cpus N"},
-    {"NodeName", "MemSpecLimit", kByHand, "xcecd --reserved-memory-mb %"},
+    {"NodeName", "CpuSpecList", kByHand, "offer fewer CPUs with xcecd --cpus N"},
     {"NodeName", "NodeHostname", kByHand, "give each worker its NodeName with xcecd --name"},
     {"NodeName", "Reason", kByHand, "give it to 'xce drain'"},
     {"NodeName", "CpuBind", kNoEquivalent, "use srun --cpu-bind"},
@@ -380,7 +381,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
      "0 NONE"},
     {"PartitionName", "PowerDownOnIdle", kNoEquivalent, "use 'xce pool modify POOL --idle 1s'"},
     {"PartitionName", "SelectTypeParameters", kNoEquivalent,
-     "XCE always allocates both CPUs and memory", "NONE"},
+     "XCE allocates single CPUs; only whether memory counts is imported", "NONE"},
     {"PartitionName", "Topology", kNoEquivalent, "all queues have the cluster's topology"},
     // The import gives these three to the pools. The advice is for scontrol.
     {"PartitionName", "ResumeTimeout", kNoEquivalent, "use 'xce pool modify POOL --join-timeout'"},

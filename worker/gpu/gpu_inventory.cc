@@ -213,8 +213,9 @@ void GpuInventory::scan(const Running& running) {
   std::vector<Gpu> now = number_gpus(before.empty() ? gpus_known_to(jobs) : before, *found);
   log_gpu_changes(before, now);
   save(now);
-  std::vector<Gres> offered = none && !has_hardware_ ? unverified_gres(options_.configured)
-                                                     : offered_gres(options_.configured, now, jobs);
+  std::vector<Gres> offered = none && !has_hardware_
+                                  ? unverified_gres(options_.configured)
+                                  : offered_gres(options_.configured, now, jobs, options_.devices);
   Hardware hardware;
   hardware.architecture = architecture();
   hardware.gpus = describe_gpus(now, offered, scanner_.layout());

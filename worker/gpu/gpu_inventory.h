@@ -15,6 +15,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "model/types/host.h"
+#include "model/types/host_names.h"
 #include "worker/gpu/gpu_evidence.h"
 #include "worker/gpu/gpu_scanner.h"
 #include "worker/gpu/gpus.h"
@@ -31,6 +32,7 @@ class GpuInventory {
     std::string root = {};         // prepended to /proc, /sys and /dev
     NvidiaSmi nvidia_smi = real_nvidia_smi(/*limit_s=*/20);
     std::string kernel_log = {}, faults_dir = {};  // see XidLog
+    HostNames devices = {};                        // the `gpu_devices` setting
   };
   // Returns the jobs and steps that run on this host.
   using Running = std::function<std::vector<ShepherdSpec>()>;

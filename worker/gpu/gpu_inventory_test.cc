@@ -130,6 +130,14 @@ TEST_F(GpuInventoryTest, ReplacesACardByItsMigInstances) {
   EXPECT_EQ(describe(gpus[4]), "a100 nvidia0 GPU-d8594bd4-0fc3-8595-e355-7c98138f3b95");
 }
 
+TEST(OfferedGres, HasOnlyTheListedDevices) {
+  const std::vector<Gpu> gpus = {
+      {"a100", {"nvidia0"}}, {"a100", {"nvidia3"}}, {"a100", {"nvidia1"}}};
+  const HostNames listed = HostNames::parse("/dev/nvidia[1-3]").value();
+  EXPECT_EQ(offer_text(offered_gres({}, gpus, {}, listed)), "gpu:a100 2 (1,2)");
+  EXPECT_EQ(offer_text(offered_gres({{"gpu", 1}}, gpus, {}, listed)), "gpu 1 (1)");
+}
+
 TEST_F(GpuInventoryTest, RarelyRunsNvidiaSmiWithoutMig) {
   GpuInventory found = inventory();
   EXPECT_EQ(offer(&found), "");

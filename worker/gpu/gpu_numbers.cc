@@ -156,8 +156,17 @@ std::vector<Gpu> gpus_known_to(const std::vector<ShepherdSpec>& running) {
 }
 
 std::vector<Gres> offered_gres(const std::vector<Gres>& configured, const std::vector<Gpu>& gpus,
-                               const std::vector<ShepherdSpec>& running) {
-  std::vector<std::string> names = resource_names(configured, gpus);
+                               const std::vector<ShepherdSpec>& running, const HostNames& devices) {
+  std::vector<Gpu> allowed;
+  std::vector<size_t> numbers;  // of those
+  for (size_t number = 0; number < gpus.size(); ++number) {
+    if (!devices.empty() && !devices.contains("/dev/" + gpus[number].devices.at(0))) continue;
+    allowed.push_back(gpus[number]);
+    numbers.push_back(number);
+  }
+  const std::vector<std::string> allowed_names = resource_names(configured, allowed);
+  std::vector<std::string> names(gpus.size());
+  for (size_t i = 0; i < numbers.size(); ++i) names[numbers[i]] = allowed_names[i];
   for (const ShepherdSpec& spec : running) {
     for (const Alloc& alloc : spec.job.allocs)
       if (alloc.host == spec.host) withhold_renamed(alloc, &names);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "model/types/host.h"
+#include "model/types/host_names.h"
 #include "worker/gpu/gpus.h"
 
 namespace xce::worker {
@@ -23,9 +24,10 @@ std::vector<Gpu> gpus_known_to(const std::vector<ShepherdSpec>& running);
 
 // The resources of a host with the `gres` setting `configured`. That setting names and limits the
 // GPUs, but adds none. The controllers count each name separately, so a GPU that a running job
-// holds under another name is left out.
+// holds under another name is left out. So is one whose file is not among `devices`, if any are given.
 std::vector<Gres> offered_gres(const std::vector<Gres>& configured, const std::vector<Gpu>& gpus,
-                               const std::vector<ShepherdSpec>& running);
+                               const std::vector<ShepherdSpec>& running,
+                               const HostNames& devices = {});
 // The same for a host without any GPU that the worker could detect: the setting is trusted.
 std::vector<Gres> unverified_gres(const std::vector<Gres>& configured);
 

@@ -29,7 +29,7 @@ constexpr size_t kMaxConfigBytes = size_t{64} << 20;
 
 struct ImportOptions {
   SlurmImport::Files files;
-  std::string scheduler_config, slurm_release;
+  std::string scheduler_config, worker_settings, slurm_release;
   bool apply = false, accept_wider = false;
 };
 
@@ -215,6 +215,19 @@ absl::Status set_scheduler_settings(const std::string& path, const ImportReport&
   return absl::OkStatus();
 }
 
+absl::Status write_worker_settings(const std::string& directory, const WorkerImport& workers) {
+  ASSIGN_OR_RETURN(const auto tables, workers.tables());
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  if (error)
+    return absl::InvalidArgumentError(absl::StrCat("cannot create ", directory, ": ", error.message()));
+  for (const auto& [host, table] : tables)
+    RETURN_IF_ERROR(write_new_file(absl::StrCat(directory, "/", host, ".toml"), table, 0644));
+  complain(absl::StrCat("wrote ", count_words(tables.size(), "file", "files"), " to ", directory,
+                        "; add each host's settings to the [worker] table of its xce.toml"));
+  return absl::OkStatus();
+}
+
 absl::StatusOr<int> run_import(const Context& context, const ImportOptions& options) {
   const std::string& config = options.scheduler_config;
   SlurmImport import(options.accept_wider, !config.empty());
@@ -232,6 +245,8 @@ absl::StatusOr<int> run_import(const Context& context, const ImportOptions& opti
         "restrictions; to drop those restrictions instead, use --accept-wider");
   if (!config.empty())
     RETURN_IF_ERROR(set_scheduler_settings(config, import.report(), options.apply));
+  if (!options.worker_settings.empty())
+    RETURN_IF_ERROR(write_worker_settings(options.worker_settings, import.workers()));
   if (options.apply) return apply(context, import);
   if (!context.json)
     print(
@@ -261,6 +276,9 @@ void register_import(Registry* registry) {
   app->add_option("--scheduler-config", options.scheduler_config,
                   "a scheduler's xce.toml, in which --apply sets the priority weights")
       ->type_name("FILE");
+  app->add_option("--worker-settings", options.worker_settings,
+                  "write each node's CPUs, memory, GPUs and features to DIR/NODE.toml, also without --apply")
+      ->type_name("DIR");
   app->add_option("--slurm-release", options.slurm_release,
                   "release for the Slurm commands to imitate, such as 24.11 (default: that of the "
                   "Slurm on this machine)")

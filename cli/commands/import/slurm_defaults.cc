@@ -71,6 +71,14 @@ std::vector<Setting> slurm_partition_defaults() {
   return {{"PriorityJobFactor", "1"}, {"PriorityTier", "1"}};
 }
 
+bool schedules_memory(const std::vector<Setting>& cluster, const std::vector<Setting>& partition) {
+  constexpr char kKey[] = "SelectTypeParameters";
+  const std::string own = value_of(partition, kKey);
+  const bool inherits = own.empty() || same_word(own, "NONE");
+  return absl::StrContains(absl::AsciiStrToLower(inherits ? value_of(cluster, kKey) : own),
+                           "_memory");
+}
+
 bool may_enforce_memory(const std::vector<Setting>& given, const std::vector<Setting>& cgroups) {
   const auto has = [&given](const char* key, const char* word) {
     return absl::StrContains(absl::AsciiStrToLower(value_of(given, key)), word);

@@ -19,6 +19,9 @@ bool is_passive_default(const Setting& setting);
 
 std::vector<Setting> slurm_partition_defaults();
 
+// Whether Slurm counts memory when it places the jobs of a partition with these settings.
+bool schedules_memory(const std::vector<Setting>& cluster, const std::vector<Setting>& partition);
+
 // Whether Slurm can kill a job that uses more memory than it has requested. `cgroups` are the
 // settings of cgroup.conf.
 bool may_enforce_memory(const std::vector<Setting>& given, const std::vector<Setting>& cgroups);

@@ -58,16 +58,6 @@ bool begins_own_record(const std::string& key) {
          same_word(key, "PowerAction");
 }
 
-bool is_gpu_entry(const std::string& gres) {
-  return gres == "gpu" || absl::StartsWith(gres, "gpu:");
-}
-
-// "gpu:a100:8", "gpu:3090:2" or "gpu:a100", but not "gpu:8".
-bool is_typed_gpu_entry(const std::string& gres) {
-  return is_gpu_entry(gres) && !absl::StartsWith(gres, "gpu:no_consume") &&
-         gres.find_first_not_of("0123456789", sizeof "gpu") != std::string::npos;
-}
-
 void report_bad_names(const std::vector<SlurmImport::Change>& changes, ImportReport* report) {
   std::set<std::string> named;
   for (const SlurmImport::Change& change : changes) {
@@ -95,14 +85,19 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
   names_kill_wait_ = !value_of(globals_, "KillWait").empty();
   names_requeue_ = !value_of(globals_, "JobRequeue").empty();
   names_select_type_ = !value_of(globals_, "SelectType").empty();
-  if (has_slurm_partitions()) take_omitted_settings();
+  for (const char* key : {"SelectType", "SelectTypeParameters", "TaskPlugin", "JobAcctGatherParams"})
+    names_memory_rules_ = names_memory_rules_ || !value_of(globals_, key).empty();
+  if (has_slurm_partitions()) {
+    take_omitted_settings();
+    take_memory_enforcement(read_file);
+  }
   priorities_.finish();
   if (priorities_.preempts_by_queue()) cluster_defaults_.push_back({"PreemptMode", "REQUEUE"});
   accounts_.set_preemption(priorities_.preempts_by_qos(), priorities_.min_run_s());
   if (priorities_.weighs_queues()) cluster_defaults_.push_back({"PriorityJobFactor", "1"});
   if (!files.gres.empty())
     RETURN_IF_ERROR(read_conf(files.gres, read_file, 0,
-                              [this](const Settings& line) { take_gres_line(line); }));
+                              [this](const Settings& line) { workers_.take_gres(line_text(line), line); }));
   if (!files.qos.empty()) {
     ASSIGN_OR_RETURN(const std::string text, read_file(files.qos));
     RETURN_IF_ERROR(accounts_.read_qos(files.qos, text));
@@ -119,7 +114,7 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
     report_.where = partition.where;
     take_partition(partition.own, partition.defaults);
   }
-  if (has_slurm_partitions()) report_memory_limits(read_file);
+  if (has_slurm_partitions()) report_default_memory();
   power_.finish([this](const std::string& list) { return without_node_sets(list); });
   report_.where = files.conf;
   report_bad_names(changes({}, {}), &report_);
@@ -144,31 +139,36 @@ void SlurmImport::take_omitted_settings() {
   for (const Setting& setting : omitted_cluster_settings(globals_)) take_global(setting);
 }
 
-void SlurmImport::report_memory_limits(const ReadFile& read_file) {
+void SlurmImport::take_memory_enforcement(const ReadFile& read_file) {
   Settings cgroups;  // Slurm also does without the file
   const std::string path = directory_ + "cgroup.conf";
   const absl::StatusOr<std::string> text = read_file(path);
   for (const ConfigLine& line : config_lines(text.value_or(""), Comments::kAnywhere))
     for (Setting& setting : conf_settings(line.text)) cgroups.push_back(std::move(setting));
   report_.where = kByDefault;
-  const bool is_unknown = !text.ok() && may_enforce_memory(globals_, {{"ConstrainRAMSpace", "yes"}});
-  const std::string in_slurm =
-      is_unknown ? absl::StrCat("Slurm does only if ", path,
-                                ", which cannot be read, has ConstrainRAMSpace=yes; if not,")
-                 : "this Slurm does not; to keep that,";
-  if (!may_enforce_memory(globals_, cgroups))
-    report_.add_harmful(kByHand, "no ConstrainRAMSpace with task/cgroup, or OverMemoryKill",
-                        absl::StrCat("XCE kills a job that exceeds its memory, which ", in_slurm,
-                                     " start the workers with: xcecd --no-limit-memory"));
+  enforces_memory_ = may_enforce_memory(globals_, cgroups);
+  if (enforces_memory_) return;
+  report_.add(kMade, "no ConstrainRAMSpace with task/cgroup, or OverMemoryKill",
+              "the queues do not limit the memory of jobs");
+  if (!text.ok() && may_enforce_memory(globals_, {{"ConstrainRAMSpace", "yes"}}))
+    report_.warnings.push_back(absl::StrCat(path, ", which cannot be read, may have ConstrainRAMSpace=yes; without it, the queues do not limit the memory of jobs"));
+}
+
+// Slurm gives such a job all memory of its hosts.
+void SlurmImport::report_default_memory() {
   std::vector<std::string> names;
-  for (const auto& [name, settings] : queues_)
-    if (settings.queue.default_memory_per_cpu_mb == 0) names.push_back(name);
+  for (const auto& [name, settings] : queues_) {
+    const Queue& queue = settings.queue;
+    if (queue.default_memory_per_cpu_mb == 0 && !queue.soft_memory && !queue.ignore_memory)
+      names.push_back(name);
+  }
   if (names.empty()) return;
+  report_.where = kByDefault;
   report_.add_harmful(
       kByHand, "no DefMemPerCPU",
       absl::StrCat("in ", absl::StrJoin(names, ", "),
-                   ", a job without --mem gets a memory limit: its CPUs' share of the host's "
-                   "memory; for no limit, start the workers with: xcecd --memory-per-cpu-mb 0"));
+                   ", a job without --mem is limited to its CPUs' share of the host's memory; to "
+                   "allow more, run: xce queue modify QUEUE --memory-per-cpu SIZE"));
 }
 
 absl::Status SlurmImport::read_conf(const std::string& path, const ReadFile& read_file, int depth,
@@ -326,6 +326,10 @@ void SlurmImport::apply_cluster_rules(const Settings& settings, QueueSettings* q
     made.min_run_s = priorities_.min_run_s();
     queue->mask |= bit_of(QueueChange::min_run_s);
   }
+  made.ignore_memory = !schedules_memory(globals_, settings);
+  made.soft_memory = !made.ignore_memory && !enforces_memory_;
+  if (names_memory_rules_)
+    queue->mask |= bit_of(QueueChange::soft_memory) | bit_of(QueueChange::ignore_memory);
   const std::string sharing = value_of(settings, "OverSubscribe") + value_of(settings, "Shared");
   if (same_word(value_of(globals_, "SelectType"), kWholeHosts) &&
       !absl::StartsWithIgnoreCase(sharing, "FORCE")) {
@@ -377,21 +381,7 @@ void SlurmImport::take_nodes(Settings settings) {
   const std::string features = value_of(settings, "Feature");
   for (const std::string& feature : split_commas(features))
     nodes_by_feature_.emplace(feature, name);
-  // Detection would not give the GPUs the types that the site's scripts ask for.
-  std::vector<std::string> gres = split_commas(value_of(settings, "Gres"));
-  const bool typed = std::any_of(gres.begin(), gres.end(), is_typed_gpu_entry);
-  if (!typed) gres.erase(std::remove_if(gres.begin(), gres.end(), is_gpu_entry), gres.end());
-  // "NAME:root:leaf" names a topology and the place in it.
-  std::string place = value_of(settings, "Topology");
-  place = place.substr(0, place.find(','));
-  place = absl::StrReplaceAll(place.substr(place.find(':') + 1), {{":", "/"}});
-  report_.add(
-      kByHand, line,
-      absl::StrCat("on each host, run: xcecd", features.empty() ? "" : " --features " + features,
-                   place.empty() ? "" : " --location " + place,
-                   gres.empty() ? "" : " --gres " + absl::StrJoin(gres, ","),
-                   typed ? "; CPUs and memory" : "; CPUs, memory and GPUs",
-                   " are detected automatically"));
+  workers_.take_nodes(name, line, settings);
 }
 
 void SlurmImport::take_weight(const std::string& nodes, const std::string& text) {
@@ -512,17 +502,6 @@ void SlurmImport::take_licenses(const std::string& text) {
     report_.add(kMade, "Licenses=" + part, key_of(policy));
     licenses_.push_back(std::move(policy));
   }
-}
-
-void SlurmImport::take_gres_line(const Settings& settings) {
-  const std::string kind = value_of(settings, "Name");
-  const std::string type = value_of(settings, "Type");
-  const bool found = kind.empty() || (same_word(kind, "gpu") && type.empty());  // "AutoDetect=nvml"
-  const std::string count = value_of(settings, "Count");
-  report_.add(kByHand, line_text(settings),
-              found ? "not needed: xcecd detects GPUs and their types"
-                    : absl::StrCat("xcecd --gres ", kind, type.empty() ? "" : ":", type, ":",
-                                   count.empty() ? "N" : count));
 }
 
 std::vector<SlurmImport::Change> SlurmImport::changes(const std::set<std::string>& queues,

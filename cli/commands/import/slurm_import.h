@@ -15,6 +15,7 @@
 #include "cli/commands/import/import_report.h"
 #include "cli/commands/import/power_import.h"
 #include "cli/commands/import/priority_import.h"
+#include "cli/commands/import/worker_import.h"
 #include "cli/commands/topology/imported_topology.h"
 #include "frontend/text/slurm_settings.h"
 #include "model/types/command.h"
@@ -48,6 +49,7 @@ class SlurmImport {
   absl::Status read(const Files& files, const ReadFile& read_file);
 
   const ImportReport& report() const { return report_; }
+  const WorkerImport& workers() const { return workers_; }
 
   // Whether slurm.conf has a TopologyPlugin, without which Slurm does not read topology.conf.
   bool has_topology_plugin() const { return has_topology_plugin_; }
@@ -74,7 +76,6 @@ class SlurmImport {
   absl::Status read_conf(const std::string& path, const ReadFile& read_file, int depth,
                          const TakeLine& take_line);
   void take_conf_line(Settings settings);
-  void take_gres_line(const Settings& settings);
   void take_partition(const Settings& own, Settings settings);
   // Returns true if the queue must be closed.
   bool complete_saved_queue(const Settings& comment, QueueSettings* queue);
@@ -83,7 +84,8 @@ class SlurmImport {
   void take_global(const Setting& setting);
   bool has_slurm_partitions() const;
   void take_omitted_settings();
-  void report_memory_limits(const ReadFile& read_file);
+  void take_memory_enforcement(const ReadFile& read_file);
+  void report_default_memory();
   // Applies the settings of the cluster that a partition cannot override.
   void apply_cluster_rules(const Settings& settings, QueueSettings* queue);
   bool take_several_programs(const Setting& setting);
@@ -98,6 +100,7 @@ class SlurmImport {
   AccountImport accounts_{&report_, &access_};
   PriorityImport priorities_{&report_};
   PowerImport power_{&report_};
+  WorkerImport workers_{&report_};
   std::string directory_, cluster_name_;  // for the paths of Include lines
   size_t files_read_ = 0;
   Settings partition_defaults_, node_defaults_;  // of lines with the name DEFAULT
@@ -113,7 +116,8 @@ class SlurmImport {
   std::multimap<std::string, std::string> nodes_by_feature_;
   std::map<std::string, QueueSettings> queues_;
   bool requeue_ = false;
-  bool names_select_type_ = false;
+  bool names_select_type_ = false, names_memory_rules_ = false;
+  bool enforces_memory_ = false;
   bool names_requeue_ = false, names_kill_wait_ = false;  // the file does, and not only a default
   uint32_t kill_wait_s_ = 0;
   std::set<std::string> site_programs_;  // "prolog" and "epilog", once they have appeared

@@ -206,19 +206,31 @@ TEST(SlurmImport, DefaultsChangeNoQueueThatExistsAndOutrankNone) {
   EXPECT_EQ(op_of<QueueControl>(changes, 1).queue.priority, 0);
 }
 
+TEST(SlurmImport, QueuesScheduleAndEnforceMemoryAsSlurmDid) {
+  const auto rules_of = [](const std::string& conf, const std::string& cgroups = "") {
+    SlurmImport import;
+    EXPECT_TRUE(read(&import, {{"slurm.conf", conf}, {"cgroup.conf", cgroups}}).ok());
+    const Queue queue = op_of<QueueControl>(import.changes({}, {}), 0).queue;
+    return std::string(queue.ignore_memory ? "ignored" : queue.soft_memory ? "soft" : "enforced");
+  };
+  EXPECT_EQ(rules_of("PartitionName=a"), "soft");
+  EXPECT_EQ(rules_of("TaskPlugin=task/cgroup\nPartitionName=a"), "soft");
+  EXPECT_EQ(rules_of("TaskPlugin=task/cgroup\nPartitionName=a", "ConstrainRAMSpace=yes"), "enforced");
+  EXPECT_EQ(rules_of("JobAcctGatherParams=OverMemoryKill\nPartitionName=a"), "enforced");
+  EXPECT_EQ(rules_of("SelectTypeParameters=CR_Core\nPartitionName=a"), "ignored");
+  EXPECT_EQ(rules_of("SelectType=select/linear\nPartitionName=a"), "ignored");
+  EXPECT_EQ(rules_of("PartitionName=a SelectTypeParameters=CR_Socket"), "ignored");
+}
+
 TEST(SlurmImport, NamesNewMemoryLimitsFirst) {
-  SlurmImport loose, strict;
-  ASSERT_TRUE(
-      read(&loose, {{"slurm.conf", "PartitionName=a\nPartitionName=b DefMemPerCPU=9"}}).ok());
-  EXPECT_EQ(loose.report().rows.at(0).xce.find("in a, a job without --mem"), 0U);
-  EXPECT_EQ(loose.report().warnings.size(), 2U);
-  const std::string conf = "DefMemPerCPU=9 TaskPlugin=task/cgroup\nPartitionName=a";
+  const std::string conf = "TaskPlugin=task/cgroup\nPartitionName=a\nPartitionName=b DefMemPerCPU=9";
+  SlurmImport strict, unknown;
   ASSERT_TRUE(read(&strict, {{"slurm.conf", conf}, {"cgroup.conf", "ConstrainRAMSpace=yes"}}).ok());
-  EXPECT_TRUE(strict.report().warnings.empty());
-  SlurmImport unconstrained;
-  ASSERT_TRUE(read(&unconstrained, {{"slurm.conf", conf}}).ok());
-  ASSERT_EQ(unconstrained.report().warnings.size(), 1U);
-  EXPECT_NE(unconstrained.report().warnings[0].find("cgroup.conf, which cannot be read"),
+  EXPECT_EQ(strict.report().rows.at(0).xce.find("in a, a job without --mem"), 0U);
+  EXPECT_EQ(strict.report().warnings.size(), 1U);
+  ASSERT_TRUE(read(&unknown, {{"slurm.conf", conf}}).ok());
+  ASSERT_EQ(unknown.report().warnings.size(), 1U);
+  EXPECT_NE(unknown.report().warnings[0].find("cgroup.conf, which cannot be read"),
             std::string::npos);
 }
 
@@ -245,16 +257,21 @@ TEST(SlurmImport, PartitionsInheritTheClustersPreemptMode) {
   EXPECT_FALSE(op_of<QueueControl>(import.changes({}, {}), 1).queue.preemptible);
 }
 
-TEST(SlurmImport, KeepsTheSitesGpuTypes) {
+TEST(SlurmImport, EachWorkerOffersWhatSlurmGaveItsNode) {
   SlurmImport import;
-  ASSERT_TRUE(
-      read(&import,
-           {{"slurm.conf", "NodeName=n1 Gres=gpu:a100_80gb:8,fpga:1\nPartitionName=p Nodes=n1\n"},
-            {"gres.conf", "Name=gpu Type=3090 Count=2\n"}})
-          .ok());
-  const std::string advice = text_of(import, ImportReport::kByHand);
-  EXPECT_NE(advice.find("xcecd --gres gpu:a100_80gb:8,fpga:1; CPUs and memory"), std::string::npos);
-  EXPECT_NE(advice.find("xcecd --gres gpu:3090:2\n"), std::string::npos);
+  ASSERT_TRUE(read(&import, {{"slurm.conf",
+                              "NodeName=g[1-2] CPUs=30 RealMemory=9000 MemSpecLimit=1000 "
+                              "Gres=gpu:a100_80gb:3,fpga:1\nNodeName=c1\nPartitionName=p\n"},
+                             {"gres.conf",
+                              "NodeName=g[1-2] Name=gpu File=/dev/nvidia[1-2]\n"
+                              "NodeName=g2 Name=gpu File=/dev/nvidia5\n"}})
+                  .ok());
+  const std::map<std::string, std::string> tables = import.workers().tables().value();
+  EXPECT_EQ(tables.size(), 3U);
+  EXPECT_EQ(tables.at("g2"),
+            "[worker]\nname = \"g2\"\ncpus = 30\nmemory_mb = 8000\n"
+            "gres = \"gpu:a100_80gb:3,fpga:1\"\ngpu_devices = \"/dev/nvidia[1-2],/dev/nvidia5\"\n");
+  EXPECT_EQ(tables.at("c1"), "[worker]\nname = \"c1\"\ngres = \"gpu:0\"\n");
 }
 
 TEST(SlurmImport, WhatHasNoCounterpartIsTold) {
@@ -266,13 +283,12 @@ TEST(SlurmImport, WhatHasNoCounterpartIsTold) {
   EXPECT_EQ(
       text_of(import, ImportReport::kByHand),
       "slurm.conf:5 Prolog=/etc/slurm/prolog.sh -> xcecd --prolog /etc/slurm/prolog.sh\n"
-      "slurm.conf:9 NodeName=n[1-3] Feature=small -> on each host, run: xcecd --features "
-      "small; CPUs, memory and GPUs are detected automatically\n"
-      "slurm.conf:10 NodeName=n4 Gres=gpu:2,fpga:1 -> on each host, run: xcecd --gres fpga:1; "
-      "CPUs, memory and GPUs are detected automatically\n"
-      "gres.conf:1 NodeName=n4 Name=gpu File=/dev/nvidia[0-1] -> not needed: xcecd detects GPUs "
-      "and their types\n"
-      "gres.conf:2 Name=fpga Count=1 -> xcecd --gres fpga:1\n");
+      "slurm.conf:9 NodeName=n[1-3] Feature=small -> on each host, run: xcecd --cpus 16 "
+      "--memory-mb 64000 --features small --gres gpu:0; or use --worker-settings\n"
+      "slurm.conf:10 NodeName=n4 Gres=gpu:2,fpga:1 -> on each host, run: xcecd --cpus 16 "
+      "--memory-mb 64000 --gres gpu:2,fpga:1; or use --worker-settings\n"
+      "gres.conf:1 NodeName=n4 Name=gpu File=/dev/nvidia[0-1] -> add to the worker's list: xcecd "
+      "--gpu-devices '/dev/nvidia[0-1]'; or use --worker-settings\n");
   const std::string missing = text_of(import, ImportReport::kMissing);
   EXPECT_NE(missing.find("NewIn2031=yes"), std::string::npos);
   EXPECT_NE(missing.find("OverSubscribe=FORCE"), std::string::npos);

@@ -25,11 +25,10 @@ class Imported:
 
 
 def start_advised_workers(launcher: Launcher, rows: list[dict[str, Any]]) -> None:
-    """The hosts have the size of generate.py, which a real worker would detect."""
     for row in rows:
         advice = re.match(r"on each host, run: xcecd([^;]*);", row["xce"])
         for host in HOSTS[row["slurm"].split()[0].removeprefix("NodeName=")] if advice else ():
-            flags = ["--cpus=4", "--memory-mb=8000", "--cgroup=none", "--jobs-as-root"]
+            flags = ["--cgroup=none", "--jobs-as-root"]
             launcher.start_worker(host, *flags, *(advice[1].split() if advice else ()))
 
 

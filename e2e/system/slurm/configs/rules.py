@@ -24,7 +24,7 @@ ACCEPTED = {
 NODE_KEYS = ("availablefeatures", "cputot", "gres", "partitions", "realmemory", "weight")
 # If XCE differs in one of these, a job that runs on Slurm can be killed or refused.
 HARMFUL = re.compile(
-    r"(OverTimeLimit|DefMemPer(Node|GPU)|PrologEpilogTimeout)=|no DefMemPerCPU|no ConstrainRAM",
+    r"(OverTimeLimit|DefMemPer(Node|GPU)|PrologEpilogTimeout)=|no DefMemPerCPU",
     re.IGNORECASE,
 )
 
