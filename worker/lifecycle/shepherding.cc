@@ -19,6 +19,9 @@ constexpr int64_t kBriefMs = 100;      // after a job that ends sooner, the shep
 constexpr int64_t kLookMs = 500;       // between two looks at the lease and at what the job uses
 constexpr int64_t kPausedLookMs = 25;  // between two looks at a lease that has expired
 constexpr int64_t kStopWaitMs = 2000;  // from SIGTSTP to SIGSTOP, as in Slurm
+// Between two signals from the controllers. The kernel merges and reorders those that a process has
+// not taken yet, and a shell's `wait` forgets all but one.
+constexpr int64_t kSignalGapMs = 100;
 constexpr int64_t kMaxWaitMs = 1'000'000;
 
 // 0 if the word is missing or not a number.
@@ -72,8 +75,10 @@ bool Shepherding::run(bool reusable) {
 }
 
 int64_t Shepherding::timeout_ms() const {
-  const int64_t deadline_ms = std::min({warn_at_, limit_at_, kill_at_, sweep_at_, give_up_at_,
-                                        measure_at_, lease_look_at_, stop_at_, notice_ends_at_});
+  const int64_t signal_at = queued_signals_.empty() ? kNever : next_signal_at_;
+  const int64_t deadline_ms =
+      std::min({signal_at, warn_at_, limit_at_, kill_at_, sweep_at_, give_up_at_, measure_at_,
+                lease_look_at_, stop_at_, notice_ends_at_});
   return deadline_ms == kNever ? -1 : std::clamp<int64_t>(deadline_ms - now_ms(), 0, kMaxWaitMs);
 }
 
@@ -187,6 +192,7 @@ bool Shepherding::finish(bool reusable) {
 
 void Shepherding::on_time() {
   const int64_t now = now_ms();
+  if (now >= next_signal_at_) pass_on_next();
   keep_limits(now);
   if (now >= stop_at_) {
     stop_at_ = kNever;
@@ -334,9 +340,10 @@ void Shepherding::obey(const std::string& order) {
     if (words.size() > 4 && absl::SimpleAtoi(words[4], &restore_id) &&
         std::exchange(signals_restore_id_, restore_id) != restore_id)
       signals_ = 0;
-    if (number <= signals_) return;  // a restarted worker repeats the last one
+    if (number <= signals_) return;  // a restarted worker repeats some
     signals_ = number;
-    pass_on(argument, static_cast<SignalTo>(number_at(words, 3)));
+    queued_signals_.push_back({number, argument, static_cast<SignalTo>(number_at(words, 3))});
+    if (now_ms() >= next_signal_at_) pass_on_next();
   } else if (verb == "kill" && words.size() > 1) {
     kill_job(argument);
   } else if (verb == "limit" && words.size() > 1) {
@@ -356,6 +363,7 @@ void Shepherding::obey(const std::string& order) {
 
 void Shepherding::kill_job(uint32_t signal) {
   const uint32_t notice_s = std::exchange(notice_s_, 0);
+  while (!queued_signals_.empty()) pass_on_next();  // a stop does not wait for them
   if (!poll_script()) {
     if (signal == kSigKill && !done()) start_sweep();
   } else if (signal == kSigKill) {
@@ -383,6 +391,15 @@ void Shepherding::signal_part(uint32_t signal, SignalTo to) {
     return;
   if (to != SignalTo::kScript) return signal_all(signal);
   if (!paused_ || signal != kSigCont) job_->signal_script(signal);
+}
+
+void Shepherding::pass_on_next() {
+  if (first_ended_) queued_signals_.clear();
+  if (queued_signals_.empty()) return;
+  const NumberedSignal next = queued_signals_.front();
+  queued_signals_.pop_front();
+  next_signal_at_ = now_ms() + kSignalGapMs;
+  pass_on(next.signal, next.to);
 }
 
 // Delivers a signal from the controllers. Unless it is for the script alone, the steps get it too.

@@ -7,11 +7,13 @@
 #define XCE_WORKER_LIFECYCLE_SHEPHERDING_H_
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <set>
 #include <string>
 
 #include "model/stream/stop_kind.h"
+#include "model/types/signals.h"
 #include "worker/lifecycle/clocks.h"
 #include "worker/lifecycle/job_end.h"
 #include "worker/lifecycle/job_records.h"
@@ -141,6 +143,7 @@ class Shepherding {
   void obey(const std::string& order);
   void kill_job(uint32_t signal);
   void signal_part(uint32_t signal, SignalTo to);
+  void pass_on_next();
   void pass_on(uint32_t signal, SignalTo to);
   void set_suspended(bool suspended);
   void set_limit(uint32_t seconds);
@@ -170,6 +173,8 @@ class Shepherding {
   uint32_t clock_stopped_s_ = 0;                  // see ClockStops
   int64_t own_stops_ms_ = 0, stopped_at_ms_ = 0;  // the same, as this shepherd has measured it
   std::set<uint32_t> earlier_limits_s_;
+  std::deque<NumberedSignal> queued_signals_;  // see kSignalGapMs
+  int64_t next_signal_at_ = 0;
   uint64_t limit_restore_id_ = 0;             // the restore that the last limit came from
   std::optional<uint32_t> outdated_limit_s_;  // of that restore's backup, until a user changes it
   bool clock_stopped_ = false, limit_changed_ = false;

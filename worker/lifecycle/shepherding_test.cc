@@ -479,12 +479,20 @@ TEST(Shepherding, ProgramThatStartsInsideTheWarningPeriodGetsNoWarning) {
   EXPECT_EQ(job.signals, "15@10000 9@40000 ");
 }
 
+TEST(Shepherding, SignalsThatArriveTogetherAreSentApartAndBeforeAStop) {
+  FakeJob job;
+  job.script[1000] = [&] { job.orders = "kill 12 1 0\nkill 10 2 0\nkill 10 3 0\nkill 1 4 0\n"; };
+  job.script[1250] = [&] { job.orders = "kill 9\n"; };
+  supervise(ShepherdSpec(), &job);
+  EXPECT_EQ(job.signals, "12@1000 10@1100 10@1200 1@1250 9@1250 ");
+}
+
 TEST(Shepherding, SignalNumbersBeginAgainAfterEachRestore) {
   FakeJob job;
   job.script[1000] = [&] { job.orders = "kill 10 5 0 70\nkill 12 1 0 80\nkill 12 1 0 80\n"; };
   job.script[2000] = [&] { job.orders = "kill 9\n"; };
   supervise(ShepherdSpec(), &job);
-  EXPECT_EQ(job.signals, "10@1000 12@1000 9@2000 ");
+  EXPECT_EQ(job.signals, "10@1000 12@1100 9@2000 ");
 }
 
 TEST(Shepherding, PauseThatARestoreHasForgottenStillExtendsTheLimit) {
@@ -528,7 +536,7 @@ TEST(Shepherding, MarksOnlyTheSignalsThatTheStepsGetToo) {
   FakeJob job;
   job.script[1000] = [&] { job.orders = "kill 10 1 0\nkill 10 2 1\nlimit 10\n"; };
   supervise(warned_spec(60), &job);
-  EXPECT_EQ(job.signals, "10@1000 10@1000 12@1000 15@10000 9@40000 ");
+  EXPECT_EQ(job.signals, "10@1000 12@1000 10@1100 15@10000 9@40000 ");
   EXPECT_EQ(job.marked, 1);
 }
 

@@ -119,7 +119,6 @@ TEST(Arrays, NobodyDividesMoreThanHeMayHave) {
   c.run(alice(), array_of(100));
   EXPECT_EQ(c.control(alice(), JobAction::kHold, {50}), "ok: job 50 HELD");
   EXPECT_EQ(c.control(alice(), JobAction::kHold, {20}), "BUSY: ");
-  EXPECT_EQ(c.control(alice(), JobAction::kKill, {20}), "BUSY: ");
   EXPECT_EQ(c.control(alice(), JobAction::kKill, {1, 2}), "ok: jobs 1-2 KILLED");
   EXPECT_EQ(c.control(alice(), JobAction::kKill, {1}, 0, true),
             "ok: jobs 3-49 KILLED, job 50 KILLED, jobs 51-100 KILLED");

@@ -65,11 +65,12 @@ TEST(Host, KillEndsTheJobsOfAHostThatIsGone) {
   EXPECT_EQ(c.job(id).state, JobState::kKilled);
   EXPECT_NE(c.job(id).reason.text().find("n1 was unreachable"), std::string::npos) << c.job(id).reason;
   EXPECT_EQ(c.state.hosts().at("n1").used_cpus, 0u);
-  // What the host tells when it comes back changes nothing.
+  // The host comes back, and kills it.
   c.join_host("n1", 4, 1000, 2);
   Report report;
   report.outbox_seq = 2;
   report.kind = NotifyKind::kFinish;
+  report.outcome = JobState::kKilled;
   report.job = id;
   report.attempt = 1;
   c.notify("n1", {report}, 2);

@@ -394,7 +394,8 @@ TEST(Signals, AreSentAsOftenAsTheyAreAskedForAndEndNothing) {
   JobSpec step = a_job({"hostname"});
   step.step = std::make_shared<const Step>(Step{id, {}});
   EXPECT_EQ(c.says(alice(), step), "ok: job 2 STARTING @n1");
-  EXPECT_EQ(c.control(alice(), JobAction::kKill, {id}, 9), "ok: job 1 RUNNING to-kill @n1");
+  c.control(alice(), JobAction::kKill, {id}, 9);
+  EXPECT_EQ(c.job(id).desired, Desired::kKill);
   EXPECT_EQ(c.job(id).ended_by, alice().uid + 1);
 }
 

@@ -230,6 +230,7 @@ TEST_F(EpilogTest, AScriptDoesNotCompleteAfterAPrologHasFailedItsStep) {
   prolog_fails("n4", id);
   end(step + 1, JobState::kFailed, 1, {}, Why::kLaunch);
   end(id, JobState::kCompleted);
+  end(step, JobState::kKilled);
   EXPECT_EQ(job(id).state, JobState::kHeld);
 }
 
