@@ -1,7 +1,6 @@
 // What the history deletes, in which order, and that it says so.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <rocksdb/db.h>
 
 #include <atomic>
 #include <filesystem>
@@ -15,7 +14,6 @@
 
 #include "controller/history/environments.h"
 #include "controller/history/history_testutil.h"
-#include "controller/history/read_guard.h"
 
 namespace xce::history {
 namespace {
@@ -145,24 +143,6 @@ TEST_F(RetentionTest, TheLimitOnJobsIsReportedToo) {
       store_->write({row(1, ended_job(1)), row(1, ended_job(2)), row(1, ended_job(3))}, 1).ok());
   EXPECT_EQ(find(*store_).deleted_until_ms, ended_job(1).end_ms);
   EXPECT_EQ(store_->take_displaced_until_ms(), 0);
-}
-
-TEST_F(RetentionTest, NoCompactionTakesEffectAfterAReadError) {
-  const auto guard = std::make_shared<ReadGuard>(rocksdb::FileSystem::Default(), dir_ / "db");
-  const auto env = rocksdb::NewCompositeEnv(guard);
-  rocksdb::Options options;
-  options.create_if_missing = true;
-  options.env = env.get();
-  options.listeners.push_back(guard->new_compaction_check());
-  rocksdb::DB* opened = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open(options, dir_ / "db", &opened).ok());
-  const std::unique_ptr<rocksdb::DB> db(opened);
-  const auto add_file = [&db] { return db->Put({}, "key", "value").ok() && db->Flush({}).ok(); };
-  ASSERT_TRUE(add_file() && add_file());
-  ASSERT_TRUE(db->CompactRange({}, nullptr, nullptr).ok());
-  ASSERT_TRUE(add_file());
-  guard->note(rocksdb::IOStatus::IOError("dropped by an iterator"));
-  EXPECT_THAT(db->CompactRange({}, nullptr, nullptr).ToString(), testing::HasSubstr("dropped"));
 }
 
 }  // namespace

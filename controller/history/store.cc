@@ -256,7 +256,6 @@ absl::StatusOr<std::unique_ptr<Store>> Store::open(const std::string& directory,
       std::make_shared<ReadGuard>((env != nullptr ? env : options.env)->GetFileSystem(), directory);
   store->env_ = rocksdb::NewCompositeEnv(store->guard_);
   options.env = store->env_.get();
-  options.listeners.push_back(store->guard_->new_compaction_check());
   const rocksdb::Status status = rocksdb::DB::Open(options, directory, &db);
   if (!status.ok()) return store->failed("open", status);
   store->db_.reset(db);
@@ -742,6 +741,8 @@ absl::Status Store::export_to(const std::string& path, Index after,
     else if (!got.ok())
       status = failed("read", got);
   }
+  if (const rocksdb::Status blocks = status.ok() ? check_first_blocks(db_.get()) : rocksdb::Status(); !blocks.ok())
+    status = failed("read", blocks);
   if (status.ok()) status = check_reads();
   if (status.ok()) status = checked(writer.Put(kWrittenKey, written));
   if (status.ok()) status = checked(writer.Finish());

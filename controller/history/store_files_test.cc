@@ -222,6 +222,32 @@ TEST_F(StoreFilesTest, ReportsReadErrorsWhenScanning) {
   expect_each_read_error(query);
 }
 
+TEST_F(StoreFilesTest, ReportsReadErrorsAndDamageWhereALevelsNextFileBegins) {
+  std::vector<rocksdb::LiveFileMetaData> files;
+  {
+    rocksdb::Options small_files;
+    small_files.target_file_size_base = 32768;
+    small_files.compression = rocksdb::kLZ4Compression;
+    rocksdb::DB* opened = nullptr;
+    ASSERT_TRUE(rocksdb::DB::Open(small_files, dir_ / "written", &opened).ok());
+    const std::unique_ptr<rocksdb::DB> db(opened);
+    rocksdb::CompactRangeOptions rewrite;
+    rewrite.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
+    ASSERT_TRUE(db->CompactRange(rewrite, nullptr, nullptr).ok());
+    db->GetLiveFilesMetaData(&files);
+    ASSERT_GT(files.size(), 2U);
+  }
+  const auto export_all = [this](Store* store) { return store->export_to(dir_ / "pack", 0, stop_); };
+  // With rows in memory, the iterator must merge.
+  const auto write_and_export = [&](Store* store) {
+    const absl::Status written = store->write({row(9000, ended_job(9000))}, 9000);
+    return written.ok() ? export_all(store) : written;
+  };
+  expect_each_read_error(write_and_export);
+  std::fstream(files[1].db_path + files[1].name, std::ios::in | std::ios::out) << "damage";
+  EXPECT_FALSE(write_and_export(Store::open(dir_ / "written", 0).value().get()).ok());
+}
+
 TEST_F(StoreFilesTest, ReportsReadErrorsWhenDroppingByAge) {
   expect_each_read_error([](Store* store) { return store->write({}, 5000); }, /*max_jobs=*/1000);
 }
