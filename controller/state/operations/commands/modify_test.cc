@@ -146,7 +146,8 @@ class Changes : public testing::Test {
     JobSpec spec = a_job();
     spec.queue = "single";
     spec.options = options;
-    const JobId id = c.run(alice(), spec).job;
+    const JobId id =
+        c.run(alice(), Cluster::with([](JobOptions& o) { o.wait_for_hosts = true; }, spec)).job;
     spec.queue = "default";
     EXPECT_EQ(modify(alice(), id, JobChange::queue, spec).message, "");
     return c.job(id).spec.options->max_nodes;

@@ -15,7 +15,7 @@ class PartitionedCards : public Cluster {
     join_host("n2", 8, 1000, 1, {{"gpu:mi300x_cpx", 8}});
   }
   std::string stored_type(const std::string& asked) {
-    JobSpec spec = a_job();
+    JobSpec spec = with([](JobOptions& o) { o.wait_for_hosts = true; });
     spec.gres = {{asked, 1}};
     return type_of(run(alice(), spec).job);
   }

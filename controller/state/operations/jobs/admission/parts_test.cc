@@ -41,7 +41,9 @@ TEST_F(Parts, EachHostMustCoverItsOwnPart) {
 }
 
 TEST_F(Parts, EachHostMustHaveTheFeaturesOfItsPart) {
-  EXPECT_FALSE(starts(c.run(alice(), with_parts({{1, 1}, {1, 1, 0, {}, "ib"}})).job, {1, 1}));
+  const JobSpec spec = Cluster::with([](JobOptions& o) { o.wait_for_hosts = true; },
+                                     with_parts({{1, 1}, {1, 1, 0, {}, "ib"}}));
+  EXPECT_FALSE(starts(c.run(alice(), spec).job, {1, 1}));
 }
 
 TEST_F(Parts, WhatAPartCannotHaveIsRefused) {

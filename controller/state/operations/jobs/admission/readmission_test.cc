@@ -180,7 +180,8 @@ TEST(Routes, ANewTimeLimitMustFitTheAccount) {
 
 TEST(Routes, AChangeCannotMakeAJobTooLarge) {
   Lab c;
-  JobSpec spec = a_job({std::string(kMaxJobBytes - 100'000, 'x')});
+  JobSpec spec = Cluster::with([](JobOptions& o) { o.wait_for_hosts = true; },
+                               a_job({std::string(kMaxJobBytes - 100'000, 'x')}));
   const JobId id = c.run(alice(), spec).job;
   JobControl wider{{id}, JobAction::kModify};
   wider.modify_mask = bit_of(JobChange::nodes);
@@ -323,7 +324,10 @@ Result change_job(AttemptCluster& c, const Identity& who, JobId id, JobChange fi
 
 TEST(OperatorsExceptions, DoNotCoverALargerRequest) {
   const auto sized = [](uint32_t size) {
-    JobSpec spec = Cluster::with([&](JobOptions& options) { options.max_nodes = size; });
+    JobSpec spec = Cluster::with([&](JobOptions& options) {
+      options.max_nodes = size;
+      options.wait_for_hosts = true;
+    });
     spec.cpus = spec.memory_mb = spec.time_limit_s = size;
     spec.gres = {{"gpu", size}};
     return spec;

@@ -12,7 +12,9 @@ JobSpec job_with_shards(uint32_t shards) {
 
 TEST(Shards, MoreThanAnyGpuHasAreRefused) {
   AttemptCluster c(1, since(kVersion08));
-  EXPECT_EQ(c.run(alice(), job_with_shards(9)).status, 0) << "a host with shards may still join";
+  const JobSpec patient =
+      Cluster::with([](JobOptions& o) { o.wait_for_hosts = true; }, job_with_shards(9));
+  EXPECT_EQ(c.run(alice(), patient).status, 0) << "a host with shards may still join";
   c.join_host("g1", 8, 1000, 1, {{"gpu", 2}, {"shard", 16}});
   const Result fitting = c.run(alice(), job_with_shards(8));
   EXPECT_EQ(fitting.status, 0);
