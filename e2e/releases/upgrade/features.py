@@ -17,7 +17,7 @@ class Feature:
 
 
 FEATURES = [
-    # The job cancels itself, and then needs longer than the default grace time of 5 s.
+    # The job cancels itself, and then needs longer than the default grace period of 0.7.
     Feature(
         ("--grace", "60"),
         "trap 'sleep 7; echo saved >>$1; exit' TERM; (xce kill $XCE_JOB_ID; sleep 60) & wait",

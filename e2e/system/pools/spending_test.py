@@ -30,8 +30,8 @@ class SpendingTest(PoolCase):
         )
         epilog.chmod(0o755)
         pool = self.add_pool("p", 2, flags=f"--epilog={epilog}", **QUICK)
-        restarts = self.cluster.sbatch(UNTIL_END, "--requeue")
-        stubborn = self.cluster.sbatch(f"trap '' TERM; {UNTIL_END}", "--no-requeue")
+        restarts = self.cluster.sbatch(UNTIL_END, "--requeue", "--grace=5")
+        stubborn = self.cluster.sbatch(f"trap '' TERM; {UNTIL_END}", "--no-requeue", "--grace=5")
         for job in (restarts, stubborn):
             self.wait_until_running(job)
         (self.cluster.folder / "hang").touch()
