@@ -255,8 +255,8 @@ std::optional<Lease> LocalHost::read_lease() {
   shared_lease_ = SharedLease::create(cookie, written.value_or(Lease()));
   if (shared_lease_ == nullptr) {
     spdlog::warn(
-        "cannot create System V shared memory for the host's lease: {}; a slow disk may pause or "
-        "stop jobs with --requeue",
+        "cannot create System V shared memory for the host's lease: {}; a slow disk may pause "
+        "jobs that can restart",
         std::strerror(errno));
   } else if (const absl::Status named = write_lease(shared_lease_->read()); !named.ok()) {
     spdlog::warn("{}", std::string(named.message()));

@@ -114,9 +114,11 @@ void Shepherding::look_at_start() {
   const ShepherdedJob::Start start = job_->look_at_start();
   course_.opened = job_->opened_files();
   if (start == ShepherdedJob::Start::kRuns) record_start();
-  if (start != ShepherdedJob::Start::kAsks) return;
-  if (!terminating_) keep_leases();  // if this pauses the process, it starts when it resumes
-  if (!terminating_) job_->allow_start();
+  if (start == ShepherdedJob::Start::kAsks) {
+    asks_to_start_ = true;
+    if (!terminating_) keep_leases();
+  }
+  if (!terminating_ && !paused_ && std::exchange(asks_to_start_, false)) job_->allow_start();
 }
 
 void Shepherding::record_start() {

@@ -179,7 +179,7 @@ class Shepherding {
   std::optional<uint32_t> outdated_limit_s_;  // of that restore's backup, until a user changes it
   bool clock_stopped_ = false, limit_changed_ = false;
   bool first_ended_ = false, none_left_ = false, terminating_ = false, suspended_ = false;
-  bool started_ = false, warned_ = false, announced_ = false;
+  bool asks_to_start_ = false, started_ = false, warned_ = false, announced_ = false;
   bool killed_outright_ = false;         // SIGKILL was ordered, and no SIGTERM before it
   uint32_t signals_ = 0;                 // the number of the last one
   uint64_t signals_restore_id_ = 0;      // the restore since which that number counts
