@@ -156,6 +156,7 @@ absl::StatusOr<int> run_with_tasks(const Context& context, const SubmitCommand& 
   ASSIGN_OR_RETURN(const JobSpec spec, job.spec());
   TaskRun tasks = tasks_of(command, spec, allocation->job().id);
   tasks.allocation = allocation.get();
+  tasks.step.work_dir = allocation->job().spec.work_dir;  // in which "~" has been expanded
   place_tasks_by_part(allocation->job(), &tasks);
   ASSIGN_OR_RETURN(const int code, run_tasks(*session, tasks, tell));
   allocation->end(code);

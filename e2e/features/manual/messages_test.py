@@ -141,12 +141,11 @@ class MessagesTest(ShellTest):
         self.assertIn(f"such as {job}[4]", self.sh(f"xce logs -f {job}", succeeds=False))
 
     def test_an_allocation_is_no_array(self) -> None:
-        said = self.sh("xce alloc --array 1-2%1 -- echo ran")
-        self.assertEqual(said.splitlines().count("ran"), 1)
+        said = self.sh("xce alloc --array 1-2%1 -- echo ran", succeeds=False)
         self.assertIn("--array works only with 'xce submit'", said)
 
     def test_a_waiting_job_shows_typed_durations_and_can_get_gpus(self) -> None:
-        job = self.submit("--hold --time 3h --warn USR1@1h -- date")
+        job = self.submit("--hold --wait-for-hosts --time 3h --warn USR1@1h -- date")
         self.assertIn("SIGUSR1 1h before", self.sh(f"xce job {job}"))
         self.sh(f"xce modify {job} --gpus 2")
         self.assertEqual(json.loads(self.sh(f"xce job {job} --json"))["gres"], {"gpu": 2})

@@ -124,8 +124,8 @@ class MistakesTest(messages_test.ShellTest):
         self.assertEqual(self.sh("scrontab -l"), disabled)
         self.sh("EDITOR='sed -i s/#DISABLED:.//' scrontab -e")
         self.assertEqual(len(self.json_of("jobs --recurring --name sync")["jobs"]), 1)
-        (self.home / "table").write_text("#SCRON -J sync -o ~/log\n@yearly true\n")
-        self.assertRegex(self.typed("scrontab table"), "Warning: .*--output")
+        (self.home / "table").write_text("#SCRON -J sync -o $HOME/log\n@yearly true\n")
+        self.assertIn("only a shell would expand", self.sh("scrontab table", succeeds=False))
         self.sh("scancel -n sync; scrontab -r")
         self.assertIn("no crontab", self.sh("scrontab -l", succeeds=False))
 
