@@ -44,9 +44,11 @@ TEST(Accounts, AreWordsUntilThereIsOne) {
 }
 
 TEST(Accounts, AJobNamesOneInAShortLine) {
-  Site c;
   const std::string too_long(256, 'x');
-  EXPECT_NE(c.submitted(alice(), too_long).id, 0U);
+  JobSpec spec = a_job();
+  spec.account = too_long;
+  EXPECT_EQ(Cluster(kVersion07).run(alice(), spec).status, 0);
+  Site c;
   c.upgrade_to(since(kVersion08));
   EXPECT_NE(c.submitted(alice(), "ann@lab: 2027").id, 0U);
   for (const std::string& name : {too_long, std::string("a\nb"), std::string("\xc2\x9b")}) {
