@@ -87,7 +87,8 @@ TEST_F(ExportFileTest, ReportsUnknownJobsIfTheDamageReachesFromTheIndexIntoTheRo
 }
 
 TEST_F(ExportFileTest, ADamagedPlaceIsNoticedAndCostsOneBlock) {
-  for (size_t at = 0; at < file_.size(); at += file_.size() / 23) {
+  const size_t step = file_.size() / 23;  // the footer has a test of its own
+  for (size_t at = 0; at + step <= file_.size(); at += step) {
     std::string damaged = file_;
     damaged[at] ^= 1;
     EXPECT_FALSE(check_export(damaged).ok()) << at;

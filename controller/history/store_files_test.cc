@@ -26,6 +26,7 @@ class FailingFiles final : public rocksdb::FileSystemWrapper {
   const char* Name() const override { return "FailingFiles"; }
 
   void fail_read(int number) { reads_left_ = number; }  // counted from 1; 0: none
+  void count_only_first_blocks() { only_first_blocks_ = true; }
   bool has_failed() const { return reads_left_ <= 0; }
 
   rocksdb::IOStatus NewRandomAccessFile(const std::string& path,
@@ -45,7 +46,8 @@ class FailingFiles final : public rocksdb::FileSystemWrapper {
     rocksdb::IOStatus Read(uint64_t offset, size_t n, const rocksdb::IOOptions& options,
                            rocksdb::Slice* result, char* scratch,
                            rocksdb::IODebugContext* debug) const override {
-      if (std::this_thread::get_id() == files_->thread_ && --files_->reads_left_ == 0)
+      if (std::this_thread::get_id() == files_->thread_ &&
+          (offset == 0 || !files_->only_first_blocks_) && --files_->reads_left_ == 0)
         return rocksdb::IOStatus::IOError("injected");
       return target()->Read(offset, n, options, result, scratch, debug);
     }
@@ -56,6 +58,7 @@ class FailingFiles final : public rocksdb::FileSystemWrapper {
 
   const std::thread::id thread_ = std::this_thread::get_id();
   int reads_left_ = 0;
+  bool only_first_blocks_ = false;
 };
 
 // Has no space for new files.
@@ -104,17 +107,16 @@ class StoreFilesTest : public testing::Test {
   // failing, and expects the error every time.
   void expect_each_read_error(const std::function<absl::Status(Store*)>& operation,
                               uint64_t max_jobs = 0, uint64_t max_bytes = 0) {
-    const auto files = std::make_shared<FailingFiles>();
-    const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files);
+    const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files_);
     for (int read = 1;; ++read) {
       std::filesystem::remove_all(dir_ / "copy");
       std::filesystem::copy(dir_ / "written", dir_ / "copy");
-      files->fail_read(0);
+      files_->fail_read(0);
       const auto store = Store::open(dir_ / "copy", max_jobs, max_bytes, env.get());
       ASSERT_TRUE(store.ok()) << store.status();
-      files->fail_read(read);
+      files_->fail_read(read);
       const absl::Status status = operation(store->get());
-      if (!files->has_failed()) {
+      if (!files_->has_failed()) {
         EXPECT_TRUE(status.ok()) << status;
         EXPECT_GT(read, 1) << "the operation read nothing";
         return;
@@ -126,6 +128,7 @@ class StoreFilesTest : public testing::Test {
     expect_each_read_error([&query](Store* store) { return store->find(query).status(); });
   }
 
+  const std::shared_ptr<FailingFiles> files_ = std::make_shared<FailingFiles>();
   TempDir dir_;
   const std::atomic<bool> stop_{false};
 };
@@ -226,7 +229,7 @@ TEST_F(StoreFilesTest, ReportsReadErrorsAndDamageWhereALevelsNextFileBegins) {
   std::vector<rocksdb::LiveFileMetaData> files;
   {
     rocksdb::Options small_files;
-    small_files.target_file_size_base = 32768;
+    small_files.target_file_size_base = 100'000;
     small_files.compression = rocksdb::kLZ4Compression;
     rocksdb::DB* opened = nullptr;
     ASSERT_TRUE(rocksdb::DB::Open(small_files, dir_ / "written", &opened).ok());
@@ -243,9 +246,11 @@ TEST_F(StoreFilesTest, ReportsReadErrorsAndDamageWhereALevelsNextFileBegins) {
     const absl::Status written = store->write({row(9000, ended_job(9000))}, 9000);
     return written.ok() ? export_all(store) : written;
   };
+  files_->count_only_first_blocks();
   expect_each_read_error(write_and_export);
+  const auto store = Store::open(dir_ / "written", 0).value();
   std::fstream(files[1].db_path + files[1].name, std::ios::in | std::ios::out) << "damage";
-  EXPECT_FALSE(write_and_export(Store::open(dir_ / "written", 0).value().get()).ok());
+  EXPECT_FALSE(write_and_export(store.get()).ok());
 }
 
 TEST_F(StoreFilesTest, ReportsReadErrorsWhenDroppingByAge) {

@@ -452,6 +452,7 @@ TEST_F(StoreTest, TheOldestAreDroppedBeyondTheMostBytes) {
   EXPECT_LE(bytes(), 6 * kMiB);
   Query query;
   query.max_jobs = kJobs;
+  query.max_bytes = 64 * kMiB;
   const auto kept = store_->find(query);
   ASSERT_TRUE(kept.ok()) << kept.status();
   EXPECT_GT(kept->jobs.size(), 64u);
@@ -499,6 +500,7 @@ TEST_F(StoreTest, WhoHasMostLosesHisOldestFirst) {
   }
   query.filter.user = "mallory";
   query.filter.full = false;
+  query.max_bytes = 64 * kMiB;
   const auto his = store_->find(query);
   ASSERT_TRUE(his.ok()) << his.status();
   EXPECT_GT(his->jobs.size(), 64u);

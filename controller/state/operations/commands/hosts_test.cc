@@ -401,7 +401,8 @@ TEST(Queues, AMaskChangesOnlyWhatItNames) {
   EXPECT_TRUE(queue.preemptible);
   EXPECT_TRUE(queue.allowed_users.empty());
   // The first unknown bit. Release 0.7 uses all 32, so only an older cluster has one.
-  control.mask = c.state.version() == kVersion02 ? 4096 : queue_changes_at(c.state.version()) + 1;
+  set_changes(c.state.version() == kVersion02 ? 4096 : queue_changes_at(c.state.version()) + 1,
+              &control);
   if (c.state.version() < kVersion07) {
     EXPECT_EQ(c.says(root(), control), "INVALID: ");
   }

@@ -113,7 +113,7 @@ Result create(ApplyContext& context, const Queue& given) {
   if (context.tables.queues.size() >= kMaxQueues) return refuse(code::kTooManyQueues(kMaxQueues));
   Queue queue;
   queue.name = given.name;
-  const uint32_t all = queue_changes_at(context.tables.version);
+  const uint64_t all = queue_changes_at(context.tables.version);
   if (Result r = check(merged(queue, given, all)); r.status) return r;
   if (Result r = check_limits_qos(context.tables, merged(queue, given, all)); r.status) return r;
   return update(context, context.tables.queues[given.name] = queue, given, all);

@@ -136,6 +136,12 @@ TEST_F(JobLimits, AMovedJobGetsMoreCpusButARunningOneDoesNot) {
 }
 
 TEST_F(JobLimits, OnlyAllOfItsQueuesRelaxTheMemoryRulesOfAJob) {
+  QueueControl soft{QueueAction::kCreate};
+  soft.queue.name = "soft";
+  soft.queue.soft_memory = true;
+  ASSERT_EQ(run(root(), soft).status, 0);
+  const JobSpec reserved = admitted(in_queue("soft"));
+  EXPECT_TRUE(reserved.options->soft_memory && !reserved.options->ignore_memory);
   QueueControl relaxed{QueueAction::kUpdate};
   relaxed.queue.name = "small";
   relaxed.queue.ignore_memory = true;
