@@ -400,12 +400,10 @@ TEST(Queues, AMaskChangesOnlyWhatItNames) {
   EXPECT_EQ(queue.priority, 7);
   EXPECT_TRUE(queue.preemptible);
   EXPECT_TRUE(queue.allowed_users.empty());
-  // The first unknown bit. Release 0.7 uses all 32, so only an older cluster has one.
+  // The first unknown bit.
   set_changes(c.state.version() == kVersion02 ? 4096 : queue_changes_at(c.state.version()) + 1,
               &control);
-  if (c.state.version() < kVersion07) {
-    EXPECT_EQ(c.says(root(), control), "INVALID: ");
-  }
+  EXPECT_EQ(c.says(root(), control), "INVALID: ");
   given.priority = 1;
   control = {QueueAction::kUpdate, given, 2 | 4};
   control.queue.default_time_s = 60;
