@@ -220,6 +220,8 @@ class ConfigGenerator {
     made.repeat = static_cast<Repetition>(below(6));
     if (made.repeat != Repetition::kNone) made.end_ms = made.start_ms + 60'000;
     made.utc_offset_s %= 14 * 3600;
+    if (made.users.empty() || made.accounts.empty()) made.user_and_account = false;
+    if (!made.time_zone.empty()) made.time_zone = "CET-1CEST,M3.5.0,M10.5.0/3";
     return made;
   }
 

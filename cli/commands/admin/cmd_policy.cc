@@ -178,7 +178,7 @@ constexpr Kind kKinds[] = {
                absl::StrCat(of.user, of.is_default ? " (default)" : ""),
                of.parent,
                of.parent_shares ? "parent" : absl::StrCat(of.shares == 0 ? 1 : of.shares),
-               of.qos.empty() ? "all" : absl::StrJoin(of.qos, ","),
+               of.qos.empty() ? "-" : absl::StrJoin(of.qos, ","),
                absl::StrJoin(of.coordinators, ","),
                with_budgets(quota_words(of.quota), policy)};
      },

@@ -39,6 +39,7 @@ TEST(Quotas, OfAnAccountItsPartsAndItsUsers) {
 TEST(Quotas, AJobWaitsWhileItsQueueExcludesItsAccount) {
   Story s;
   s.host("h1", 2);
+  s.account("chem", "", 1, Quota{});  // "bio" has no record
   for (JobId id = 1; id <= 3; ++id) charge(&s, id, id == 2 ? "bio" : "chem");
   s.options(4, 1, [](JobOptions& o) { o.access_by_operator = true; }).spec.account = "chem";
   s.queue(s.jobs[1].spec.queue).allowed_accounts = {"bio"};

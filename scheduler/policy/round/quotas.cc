@@ -217,8 +217,12 @@ CodedText access_refusal(const View& view, const ClassKey& key, const Queue& que
   if (key.any_access) return {};
   const AccountChain chain =
       key.account == 0 ? AccountChain() : view.rules().accounts().chain({key.user, key.account});
-  return refusal_at_start(queue, chain, view.name(key.user), view.name(key.account),
-                          view.name(key.qos));
+  CodedText why = refusal_at_start(queue, chain, view.name(key.user), view.name(key.account),
+                                   view.name(key.qos));
+  // A class omits an account or QOS that has no record. The controllers then decide.
+  const bool is_unsure = (key.account == 0 && why.is(code::kQueueRejectsAccount)) ||
+                         (key.qos == 0 && why.is(code::kQueueRejectsQos));
+  return is_unsure ? CodedText() : why;
 }
 
 bool is_limited(const View& view, const Holder& holder, const Quota& quota) {

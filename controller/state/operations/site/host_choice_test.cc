@@ -142,6 +142,7 @@ TEST_F(HostChoiceStateTest, CpusPerHostCountTowardsAMinimum) {
   PolicyControl control;
   control.complete = control.with_job_limits = true;
   control.policy.kind = PolicyKind::kQos;
+  control.policy.qos.for_everyone = true;
   control.policy.qos.name = "large";
   control.policy.qos.min_job_cpus = 4;
   ASSERT_EQ(c.run(root(), control).status, 0);
@@ -211,6 +212,7 @@ TEST_F(HostChoiceStateTest, AQosRefusesJobsBelowItsMinimum) {
   PolicyControl control;
   control.complete = control.with_job_limits = true;
   control.policy.kind = PolicyKind::kQos;
+  control.policy.qos.for_everyone = true;
   control.policy.qos.name = "wide";
   control.policy.qos.min_nodes = 2;
   ASSERT_EQ(c.run(root(), control).status, 0);

@@ -13,6 +13,7 @@ Policy qos_that_preempts(const std::string& name, std::vector<std::string> other
   Policy policy;
   policy.kind = PolicyKind::kQos;
   policy.qos.name = name;
+  policy.qos.for_everyone = true;
   policy.qos.preempts = std::move(others);
   policy.qos.min_run_s = min_run_s;
   return policy;

@@ -14,6 +14,7 @@ struct Center : Cluster {
       Policy qos;
       qos.kind = PolicyKind::kQos;
       qos.qos.name = name;
+      qos.qos.for_everyone = true;
       run(root(), PolicyControl{false, qos});
     }
     add({"physics"});

@@ -392,6 +392,7 @@ struct SharedQos : AttemptCluster {
     Policy policy;
     policy.kind = PolicyKind::kQos;
     policy.qos.name = "lim";
+    policy.qos.for_everyone = true;
     policy.qos.*scope.*field = limit;
     EXPECT_EQ(run(root(), PolicyControl{false, policy, true}).message, "");
     Queue queue;
