@@ -511,10 +511,12 @@ TEST_F(PlannerTest, ARunningHostTakesOnlyJobsThatThePoolCanFinish) {
   EXPECT_EQ(plan(), "start a-1");
   join_all();
   job(1, 1).spec.time_limit_s = 12'000;
+  tell();
   EXPECT_EQ(round().size(), 0U);
   EXPECT_EQ(coded_reason(1).code(), "waiting_for_pool_money");
   // Jobs that share a host share its cost.
   for (const JobId id : {2, 3}) job(id, 1).spec.time_limit_s = 9500;
+  tell();
   EXPECT_EQ(round().size(), 2U);
   limited.min_hosts = 2;
   EXPECT_EQ(plan(), "") << "a further host would spend what these jobs need";
