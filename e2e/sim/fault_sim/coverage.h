@@ -16,32 +16,32 @@ namespace xce::sim {
 enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kCount };
 
 // Rules about these would hold trivially in runs that never reach them.
-#define XCE_SITUATIONS(F)                                        \
-  F(kGpuFraction, "starts on a fraction of a GPU")               \
-  F(kSharedGpu, "starts on a GPU that another job uses")         \
-  F(kGpuUsage, "attempts with GPU usage")                        \
-  F(kIdleGpus, "attempts ended for idle GPUs")                   \
-  F(kFailedGpu, "attempts lost to a failed GPU")                 \
-  F(kImexChannel, "placements with an IMEX channel")             \
-  F(kImexWait, "waits for an IMEX channel")                      \
-  F(kTriedElsewhere, "jobs that wait after a failed launch")     \
-  F(kRackFault, "faults of a whole rack")                        \
-  F(kMaxRacks, "placements of several hosts with --max-racks")   \
-  F(kSegments, "placements in several segments")                 \
-  F(kExclusiveRacks, "placements with --exclusive-racks")        \
-  F(kParts, "placements of jobs with several parts")             \
-  F(kHeterogeneous, "placements of heterogeneous jobs")          \
-  F(kPlanChecked, "checks of the pending jobs")                  \
-  F(kReservedPlanChecked, "such checks with a reservation")      \
-  F(kOrderChecked, "decisions checked against the line")         \
-  F(kOtherQueue, "placements in a job's second queue")           \
-  F(kQueuePreemption, "preemptions in a preemptible queue")      \
-  F(kQosPreemption, "preemptions by a QOS")                      \
-  F(kGuaranteePreemption, "preemptions for a guarantee")         \
-  F(kStopRequest, "stops that srun has requested")               \
-  F(kOutlivedLease, "attempts that complete after a long pause") \
-  XCE_ROLE_SITUATIONS(F)                                         \
-  XCE_POOL_SITUATIONS(F)                                         \
+#define XCE_SITUATIONS(F)                                      \
+  F(kGpuFraction, "starts on a fraction of a GPU")             \
+  F(kSharedGpu, "starts on a GPU that another job uses")       \
+  F(kGpuUsage, "attempts with GPU usage")                      \
+  F(kIdleGpus, "attempts ended for idle GPUs")                 \
+  F(kFailedGpu, "attempts lost to a failed GPU")               \
+  F(kImexChannel, "placements with an IMEX channel")           \
+  F(kImexWait, "waits for an IMEX channel")                    \
+  F(kTriedElsewhere, "jobs that wait after a failed launch")   \
+  F(kRackFault, "faults of a whole rack")                      \
+  F(kMaxRacks, "placements of several hosts with --max-racks") \
+  F(kSegments, "placements in several segments")               \
+  F(kExclusiveRacks, "placements with --exclusive-racks")      \
+  F(kParts, "placements of jobs with several parts")           \
+  F(kHeterogeneous, "placements of heterogeneous jobs")        \
+  F(kPlanChecked, "checks of the pending jobs")                \
+  F(kReservedPlanChecked, "such checks with a reservation")    \
+  F(kOrderChecked, "decisions checked against the line")       \
+  F(kOtherQueue, "placements in a job's second queue")         \
+  F(kQueuePreemption, "preemptions in a preemptible queue")    \
+  F(kQosPreemption, "preemptions by a QOS")                    \
+  F(kGuaranteePreemption, "preemptions for a guarantee")       \
+  F(kStopRequest, "stops that srun has requested")             \
+  F(kOutlivedLease, "attempts that outlast an expired lease")  \
+  XCE_ROLE_SITUATIONS(F)                                       \
+  XCE_POOL_SITUATIONS(F)                                       \
   XCE_DISASTER_SITUATIONS(F)
 
 // Only role runs reach these.

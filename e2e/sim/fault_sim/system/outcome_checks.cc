@@ -299,8 +299,7 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
     scene.findings.broken(Rule::kHosts, attempt.name(), " ran on ", fold(attempt.hosts),
                           ", but its record has ", recorded.hosts);
   check_gpu_blame(scene, attempt, recorded);
-  if (recorded.state == JobState::kCompleted && job.attempts->lease_paused_s != 0 &&
-      !attempt.spec.recovery->expedite)
+  if (recorded.suspended_ms != 0 && !attempt.suspended && !attempt.spec.recovery->expedite)
     scene.report.coverage.count(Situation::kOutlivedLease);
   if (!attempt.epilogs_owed.empty() && undisturbed(scene, attempt, earlier(attempt.placed, kDelay)))
     scene.findings.broken(Rule::kEpilog, attempt.name(), " is over before its epilog on ",

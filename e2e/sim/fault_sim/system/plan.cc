@@ -126,6 +126,14 @@ void add_step_bursts(Random& random, Plan* plan) {
   }
 }
 
+// At a random time, few jobs that can restart would still run when the lease expires.
+void add_long_outage(Random& random, Plan* plan) {
+  if (!plan->setup.has(Feature::kRequeue) || !random.one_in(3)) return;
+  Burst burst{kPlanStart + random.below(3 * kSecond), Moment::kStarted, random.next(), {}};
+  burst.events.push_back({0, EventKind::kLongOutage, random.next(), random.below(kSecond)});
+  plan->bursts.push_back(std::move(burst));
+}
+
 void add_roles(Setup* setup) {
   setup->has_roles = setup->watcher = true;
   setup->features |= 1U << static_cast<int>(Feature::kAccounts);
@@ -217,6 +225,7 @@ Plan make_plan(Random random, Extra extra) {
   std::stable_sort(plan.bursts.begin(), plan.bursts.end(),
                    [](const Burst& a, const Burst& b) { return a.time < b.time; });
   if (extra == Extra::kNone) add_step_bursts(random, &plan);
+  add_long_outage(random, &plan);
   for (Burst& burst : plan.bursts)
     for (PlannedEvent& event : burst.events) event.number = plan.events++;
   return plan;
