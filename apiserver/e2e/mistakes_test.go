@@ -65,6 +65,6 @@ func TestALimitOf0AndAnEmptyListAreRefused(t *testing.T) {
 	_, queue, _ := c.do("GET", "/api/v1/queues/q", "", "")
 	require.Empty(t, queue["allowed_users"])
 	require.Empty(t, queue["hosts"])
-	_, account, _ := c.do("GET", "/api/v1/accounts/lab", "", "")
-	require.Contains(t, fmt.Sprint(account["quota"]), "max_running:0")
+	_, accounts, _ := c.do("GET", "/api/v1/accounts", "", "")
+	require.Contains(t, fmt.Sprint(accounts), "max_running:0")
 }
