@@ -1,5 +1,5 @@
-// The reasons for which a check is left out. All but the last are rules of the manual, which
-// docs/internals/scheduler.md cites. PURE.
+// The reasons for which a check is left out. All but the last are rules of
+// docs/admin/scheduling.md and docs/admin/pools.md. PURE.
 #ifndef XCE_E2E_SIM_PLANNING_EXEMPTIONS_H_
 #define XCE_E2E_SIM_PLANNING_EXEMPTIONS_H_
 
