@@ -55,6 +55,8 @@ std::string comment_line(Queue queue, bool job_requeue) {
     line += saved_setting("Requeue", "DEFAULT");
   else if (queue.requeue != job_requeue)
     line += saved_setting("Requeue", saved_flag(queue.requeue));
+  if (queue.soft_memory) line += saved_setting("SoftMemory", saved_flag(true));
+  if (queue.ignore_memory) line += saved_setting("IgnoreMemory", saved_flag(true));
   if (queue.kill_on_bad_exit) line += saved_setting("KillOnBadExit", saved_flag(true));
   return line + "\n";
 }
