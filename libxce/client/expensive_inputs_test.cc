@@ -89,8 +89,7 @@ Outcome outcome_of(const std::string& text) {
   std::string refusal;
   try {
     const JsonRequest request = parse_request(text.c_str());
-    std::vector<std::string> warnings;
-    json_text(request.contains("command") ? json_of(read_job_to_submit(request, &warnings))
+    json_text(request.contains("command") ? json_of(read_job_to_submit(request))
                                           : parse_submission(request));
   } catch (const BadRequest& bad) {
     refusal = bad.what();
@@ -193,7 +192,7 @@ TEST(ExpensiveInputs, SampleSheets) {
   expect_bounded(sheet("a,b\n", "x@,y@", "\n"), "");
   expect_bounded(sheet("a,b\n", "#", "\n"), "too many lines");
   expect_bounded(sheet("x\n", "a", ","), "cells");
-  expect_bounded(sheet(repeated("c@", ",", 1000) + "\n", "x@", "\n"), "too large");
+  expect_bounded(sheet(repeated("c@", ",", 1000) + "\n", "x@", "\n"), "add the missing cells");
   expect_bounded(sheet("a\n\"", "\"\"\n", ""), "not closed");
   expect_bounded(sheet("a,b\n1,x", " ", ""), "");
 }

@@ -14,11 +14,12 @@ from checks import AS_NOBODY, await_state, eventually, expect, expect_match, sub
 
 
 def windows_scripts(folder: pathlib.Path) -> None:
-    script = (
-        "\ufeff#!/bin/sh\n#SBATCH -J clean\n#XCE --name clean\necho $XCE_JOB_NAME\\\n! >> ran\n"
-    )
-    (folder / "job.sh").write_bytes(script.replace("\n", "\r\n").encode())
-    for command in ("sbatch --wait job.sh", "xce submit --wait job.sh"):
+    for command, line in (
+        ("sbatch --wait job.sh", "#SBATCH -J clean"),
+        ("xce submit --wait job.sh", "#XCE --name clean"),
+    ):
+        script = f"\ufeff#!/bin/sh\n{line}\necho $XCE_JOB_NAME\\\n! >> ran\n"
+        (folder / "job.sh").write_bytes(script.replace("\n", "\r\n").encode())
         expect_match(folder, command, "job.sh has a byte order mark and Windows line endings")
     expect(folder, "cat -v ran", "clean!\nclean!")
 
