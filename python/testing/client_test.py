@@ -61,7 +61,9 @@ class ClientTest(ClusterTest):
     def test_a_job_with_parts_shows_its_largest_host(self):
         self.addCleanup(self.cluster.end_jobs)
         parts = [{"memory_mb": 30}, {"nodes": 2, "ntasks": 3, "cpus": 2, "memory_per_cpu_mb": 5}]
-        job = self.client.job(self.client.submit(["true"], parts=parts, hold=True))
+        job = self.client.job(
+            self.client.submit(["true"], parts=parts, hold=True, wait_for_hosts=True)
+        )
         self.assertEqual((job.cpus, job.memory_mb), (4, 30))
         self.assertEqual([part["nodes"] for part in job.parts], [1, 2])
 
