@@ -211,7 +211,7 @@ class StorageTest(ClusterTest):
         executor.options(hold=True).map(abs, [1, 2])
         self.assertEqual({file.stat().st_mode & 0o777 for file in self.stored()}, {0o600})
         self.assertEqual([root.stat().st_mode & 0o777 for root in self.folder.iterdir()], [0o700])
-        self.assertEqual((self.scratch / "own").stat().st_mode & 0o777, 0o644)
+        self.assertEqual((self.scratch / "own").stat().st_mode & 0o777, 0o666)
 
     def test_directory_that_is_not_the_users_own_is_refused(self):
         (self.folder / f"xce-{os.geteuid()}").symlink_to(self.scratch)

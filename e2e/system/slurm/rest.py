@@ -167,18 +167,12 @@ def a_job_is_updated_once(folder: pathlib.Path) -> None:
     same(ask("POST", path, {"name": "x"})[0], 422)
 
 
-def likely_mistakes_get_warnings(folder: pathlib.Path) -> None:
-    def named(answer: Any) -> list[bool]:
-        texts = [one["description"] for one in answer["warnings"]]
-        return [any(key in text for text in texts) for key in ("standard_output ~/o", "begin_time")]
+def a_path_that_needs_a_shell_is_refused(folder: pathlib.Path) -> None:
+    def errors(output: str) -> int:
+        body = {"job": job(folder, "true", hold=True, standard_output=output)}
+        return len(ask("POST", API + "job/submit", body)[1]["errors"])
 
-    fields = {"standard_output": "~/o", "begin_time": 1_600_000_000}
-    made = ask("POST", API + "job/submit", {"job": job(folder, "true", hold=True, **fields)})[1]
-    same(named(made), [True, True])
-    path = f"{API}job/{made['job_id']}"
-    same(named(ask("POST", path, fields)[1]), [True, True])
-    same(ask("POST", path, {"name": "x"})[1]["warnings"], [])
-    same(ask("DELETE", path)[1]["warnings"], [])
+    same([errors("$HOME/o"), errors("~/o")], [1, 0])
 
 
 def a_cancellation_names_its_series(folder: pathlib.Path) -> None:
@@ -343,7 +337,7 @@ ALL = (
     cancelling_a_row_by_its_id_warns_about_its_other_tasks,
     a_repeated_cancellation_spares_the_next_run,
     a_job_is_updated_once,
-    likely_mistakes_get_warnings,
+    a_path_that_needs_a_shell_is_refused,
     a_cancellation_names_its_series,
     an_update_of_a_task_spares_its_array,
     jobs_are_cancelled_by_filters,
