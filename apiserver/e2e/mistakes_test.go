@@ -66,5 +66,5 @@ func TestALimitOf0AndAnEmptyListAreRefused(t *testing.T) {
 	require.Empty(t, queue["allowed_users"])
 	require.Empty(t, queue["hosts"])
 	_, accounts, _ := c.do("GET", "/api/v1/accounts", "", "")
-	require.Contains(t, fmt.Sprint(accounts), "max_running:0")
+	require.Contains(t, fmt.Sprint(accounts), "zero_limits:1]")
 }

@@ -231,7 +231,7 @@ ConfigValue duration_value(uint32_t* seconds) {
 
 ConfigValue time_limit_value(uint32_t* seconds) {
   return {duration_value(seconds).write, [seconds](const toml::node& node) {
-            *seconds = is_no_limit(node) ? 0 : above_zero(node, read_seconds(node, 1));
+            *seconds = is_no_limit(node) ? 0 : read_seconds(node, 1);
           }};
 }
 

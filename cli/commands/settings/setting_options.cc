@@ -58,8 +58,7 @@ absl::StatusOr<bool> parse_yes_no(const std::string& text) {
 }
 
 // 0 allows nothing in files and in sacctmgr, but is stored as no limit, so neither is guessed.
-template <typename Number>
-absl::StatusOr<Number> above_zero(const RecordSetting& setting, absl::StatusOr<Number> limit) {
+absl::StatusOr<int64_t> above_zero(const RecordSetting& setting, absl::StatusOr<int64_t> limit) {
   if (!limit.ok() || *limit != 0) return limit;
   const bool can_be_zero = std::holds_alternative<QuotaLimit>(setting.field);
   return absl::InvalidArgumentError(absl::StrCat("0 could mean nothing or no limit; write ",
@@ -75,7 +74,7 @@ absl::Status read_quota(const RecordSetting& setting, const std::string& text) {
   }
   uint32_t limit = 0;
   RETURN_IF_ERROR(setting.type == SettingType::kTimeQuota
-                      ? store(above_zero(setting, parse_duration_s(text)), &limit)
+                      ? store(parse_duration_s(text), &limit)
                       : store(above_zero(setting, parse_number(text, 0, UINT32_MAX)), &limit));
   set_quota_limit(to.quota, to.field, limit);
   return absl::OkStatus();
@@ -255,7 +254,6 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
       setting.value<Association>()->parent_shares = false;
       return store(parse_number(text, 1, UINT32_MAX), &setting.value<Association>()->shares);
     case Type::kTimeLimit:
-      return store(above_zero(setting, parse_duration_s(text)), setting.value<uint32_t>());
     case Type::kDuration:
     case Type::kTimeout: return store(parse_duration_s(text), setting.value<uint32_t>());
     case Type::kQuota:
@@ -263,9 +261,8 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
     case Type::kBudgets: return read_budget_hours(text, setting.value<std::vector<TimeBudget>>());
     case Type::kQueueLimits:
       return read_queue_limits(text, setting.value<std::vector<QueueQuota>>());
-    case Type::kMemory: return store(parse_small_memory_mb(text), setting.value<uint32_t>());
-    case Type::kMemoryLimit:
-      return store(above_zero(setting, parse_small_memory_mb(text)), setting.value<uint32_t>());
+    case Type::kMemory:
+    case Type::kMemoryLimit: return store(parse_small_memory_mb(text), setting.value<uint32_t>());
     case Type::kHostMemory: return store(parse_memory_mb(text), setting.value<uint64_t>());
     case Type::kRepetition: return store(parse_repetition(text), setting.value<Repetition>());
     case Type::kGres: return read_gres(text, setting.min, setting.value<std::vector<Gres>>());

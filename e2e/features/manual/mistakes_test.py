@@ -134,7 +134,7 @@ class MistakesTest(messages_test.ShellTest):
         self.addCleanup(self.sh, "xce account remove lab")
         for command in (
             "xce account modify lab --max-running 0",
-            "xce queue modify default --max-time 0s",
+            "xce queue modify default --max-running 0",
             "xce account add lab --user root --queue-limits default:max-gpus=0",
             "xce limits set bytes=0",
         ):
