@@ -20,7 +20,7 @@ constexpr int64_t kLookMs = 500;       // between two looks at the lease and at 
 constexpr int64_t kPausedLookMs = 25;  // between two looks at a lease that has expired
 constexpr int64_t kStopWaitMs = 2000;  // from SIGTSTP to SIGSTOP, as in Slurm
 // Between two signals from the controllers. The kernel merges and reorders those that a process has
-// not taken yet, and a shell's `wait` forgets all but one.
+// not taken yet, and a shell's `wait` forgets all but one. A paused job takes none, so they wait.
 constexpr int64_t kSignalGapMs = 100;
 constexpr int64_t kMaxWaitMs = 1'000'000;
 
@@ -75,7 +75,7 @@ bool Shepherding::run(bool reusable) {
 }
 
 int64_t Shepherding::timeout_ms() const {
-  const int64_t signal_at = queued_signals_.empty() ? kNever : next_signal_at_;
+  const int64_t signal_at = queued_signals_.empty() || paused_ ? kNever : next_signal_at_;
   const int64_t deadline_ms =
       std::min({signal_at, warn_at_, limit_at_, kill_at_, sweep_at_, give_up_at_, measure_at_,
                 lease_look_at_, stop_at_, notice_ends_at_});
@@ -194,7 +194,7 @@ bool Shepherding::finish(bool reusable) {
 
 void Shepherding::on_time() {
   const int64_t now = now_ms();
-  if (now >= next_signal_at_) pass_on_next();
+  if (!paused_ && now >= next_signal_at_) pass_on_next();
   keep_limits(now);
   if (now >= stop_at_) {
     stop_at_ = kNever;
@@ -345,7 +345,7 @@ void Shepherding::obey(const std::string& order) {
     if (number <= signals_) return;  // a restarted worker repeats some
     signals_ = number;
     queued_signals_.push_back({number, argument, static_cast<SignalTo>(number_at(words, 3))});
-    if (now_ms() >= next_signal_at_) pass_on_next();
+    if (!paused_ && now_ms() >= next_signal_at_) pass_on_next();
   } else if (verb == "kill" && words.size() > 1) {
     kill_job(argument);
   } else if (verb == "limit" && words.size() > 1) {

@@ -377,6 +377,14 @@ TEST(Shepherding, PausedJobThatWasCancelledContinuesForItsGracePeriod) {
   EXPECT_TRUE(absl::StartsWith(job.signals, "19@30000 15@130000 18@130000 9@")) << job.signals;
 }
 
+TEST(Shepherding, SignalsForAPausedJobWaitUntilItContinues) {
+  FakeJob job;
+  job.script[129'000] = [&] { job.orders = "kill 10 1 0\nkill 10 2 0\nkill 19 3 0\n"; };
+  run_through_outage(&job);
+  EXPECT_TRUE(absl::StartsWith(job.signals, "19@30000 18@130000 10@130000 10@130100 19@130200 "))
+      << job.signals;
+}
+
 TEST(Shepherding, PauseInsideAnAdministratorsSuspensionIsNotCountedTwice) {
   FakeJob job;
   job.script[1000] = [&] { job.orders = limit_order({0, true}) + "suspend\n"; };
@@ -389,7 +397,7 @@ TEST(Shepherding, ThawedAttemptIsPausedBeforeAnythingElseThatIsDue) {
   const std::map<std::string, std::function<void(FakeJob*)>> cases = {
       {"19@50000 9@60000 ", [](FakeJob* /*job*/) {}},
       {"19@50000 9@50000 ", [](FakeJob* job) { job->orders = "cause 4 1 n1\nkill 0\n"; }},
-      {"19@50000 10@50000 9@60000 ", [](FakeJob* job) { job->orders = "kill 10 1 0\n"; }},
+      {"19@50000 10@60000 9@60000 ", [](FakeJob* job) { job->orders = "kill 10 1 0\n"; }},
   };
   ShepherdSpec spec = leased_spec();
   spec.job.spec.time_limit_s = 20;
