@@ -237,6 +237,16 @@ TEST(Hub, ADigestKeepsTheOrdersForTheWorker) {
   EXPECT_TRUE(digest.attempts->earlier.empty());
 }
 
+TEST(Hub, ADigestOmitsTheHostsOfAnAttemptWhoseOutcomeWasAssumed) {
+  Job job = wide_job(100, JobState::kPending);
+  AttemptLog log;
+  log.assumed_allocs = job.allocs.get();
+  job.attempts = log;
+  const Job digest = record_for(sent_to_workers(100, job), 7);
+  EXPECT_EQ(digest.id, job.id);
+  EXPECT_TRUE(digest.attempts->assumed_allocs.empty());
+}
+
 TEST(Hub, OnlySchedulersGetAWideStepWithoutItsHostList) {
   Job step = wide_job(1, JobState::kRunning);
   step.spec.step = std::make_shared<const Step>(Step{1, std::vector<std::string>(100, "h")});

@@ -38,13 +38,14 @@ Job digest_of(Job job) {
   if (job.spec.step != nullptr) job = without_step_lists(std::move(job));
   if (!job.attempts->earlier.empty() || !job.attempts->kept_hosts.empty() ||
       job.attempts->lent_cpus.size() > 1 || !job.attempts->gpu_usage.empty() ||
-      !job.attempts->dropped_places.empty()) {
+      !job.attempts->dropped_places.empty() || !job.attempts->assumed_allocs.empty()) {
     AttemptLog log = job.attempts;
     log.earlier.clear();
     log.kept_hosts.clear();
     log.gpu_usage.clear();
     log.dropped_allocs.clear();
     log.dropped_places.clear();
+    log.assumed_allocs.clear();
     if (!log.lent_cpus.empty()) log.lent_cpus.resize(1);  // workers ask only whether it lends
     job.attempts = std::move(log);
   }
