@@ -57,6 +57,7 @@ bool is_scripts_own_result(const Job& job, const Attempt& attempt, const Report&
 void make_current_again(const Attempt& attempt, Job& job) {
   job.placed_ms = attempt.placed_ms;
   job.start_ms = attempt.start_ms;
+  job.eligible_ms = 0;  // the attempt's own is not on record
   job.usage = attempt.usage;
   edit_attempts(job, [&attempt](AttemptLog& log) {
     log.earlier.pop_back();

@@ -78,6 +78,7 @@ TEST_F(LateResults, OneInAJoinKeepsTheJobFromRestarting) {
   const Job corrected = job(id);
   EXPECT_EQ(corrected.state, JobState::kCompleted);
   EXPECT_EQ(corrected.start_ms, started_ms);
+  EXPECT_LE(corrected.eligible_ms, corrected.start_ms);
   EXPECT_EQ(corrected.allocs.front().host, "n1");
   EXPECT_EQ(corrected.stdout_file.get(), "/out");
   EXPECT_TRUE(corrected.attempts->earlier.empty());
