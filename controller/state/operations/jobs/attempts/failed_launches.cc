@@ -66,6 +66,14 @@ bool fits_on_other_hosts(const Tables& tables, JobSpec spec, std::vector<std::st
         (has_container && !fit::has_container_runtime(host.attrs)))
       excluded.push_back(name);
   }
+  // A full pool starts no other host while the job's tries keep its present ones in use.
+  for (const Pool* const pool : tables.policies.pools()) {
+    if (pool->status.hosts < pool->max_hosts) continue;
+    for (const std::string& name : tables.policies.hosts_of_pool(pool->name)) {
+      tables.count_progress();
+      if (tables.hosts.find(name) == nullptr) excluded.push_back(name);
+    }
+  }
   JobOptions options = spec.options;
   options.refused_hosts += (options.refused_hosts.empty() ? "" : ",") + fold(excluded);
   spec.options = std::move(options);

@@ -5,6 +5,7 @@
 
 #include "controller/state/operations/jobs/attempts/failing_hosts.h"
 #include "controller/state/testing/attempts_testutil.h"
+#include "controller/state/testing/pools_testutil.h"
 #include "model/codes/worker.h"
 
 namespace xce::state {
@@ -162,6 +163,26 @@ TEST_F(FailedLaunches, AHostWithoutRootGetsOnlyItsUsersJobs) {
   EXPECT_EQ(c.job(other).attempts->avoided->hosts, "n1");
   place(own, "n1");
   EXPECT_EQ(c.job(own).state, JobState::kStarting);
+}
+
+TEST(FailedLaunchesInAPool, AJobWaitsForANewHostOnlyIfThePoolCanStartOne) {
+  for (const uint32_t max_hosts : {1U, 2U}) {
+    PoolCluster c(since(kVersion08));
+    Pool pool = c.defined();
+    pool.hosts = "p-[1-4]";
+    pool.max_hosts = max_hosts;
+    ASSERT_EQ(c.put(pool), "");
+    c.bring_up("p-1");
+    const JobId id = c.run(alice(), a_job()).job;
+    Dispatch item = c.plan(id, {"p-1"});
+    item.allocs[0].memory_mb = c.job(id).spec.memory_mb;
+    c.dispatch(item);
+    Report failure = c.report("p-1", NotifyKind::kFail, id);
+    failure.outcome = JobState::kFailed;
+    failure.why = Why::kLaunch;
+    c.notify("p-1", {failure});
+    EXPECT_EQ(c.job(id).state, max_hosts == 1 ? JobState::kFailed : JobState::kPending);
+  }
 }
 
 }  // namespace
