@@ -280,6 +280,27 @@ TEST_F(AgentTest, ARestoredClusterAndItsWorkerKnowOneAnother) {
   EXPECT_EQ(joins(), 2);
 }
 
+TEST_F(AgentTest, AJoinCarriesResultsOnlyToTheClusterThatStartedTheirJobs) {
+  with_cluster([&] { cluster_.drop_notifies = true; });
+  daemon_->link.dispatch(17, 1, {"true"}, data_);
+  ASSERT_TRUE(eventually([&] { return !daemon_->outbox->unconfirmed_finals().empty(); }));
+  const auto results_for = [&](uint64_t cluster_id) {
+    const int before = joins();
+    daemon_.reset();
+    with_cluster([&] {
+      cluster_.cluster_id = cluster_id;
+      cluster_.name_owner = 5;
+      cluster_.index += 1000;
+    });
+    start();
+    EXPECT_TRUE(eventually([&] { return joins() > before; }));
+    absl::MutexLock lock(&cluster_.mutex);
+    return cluster_.results.size();
+  };
+  EXPECT_EQ(results_for(77), 1U);
+  EXPECT_EQ(results_for(78), 0U);
+}
+
 TEST_F(AgentTest, AWorkerKeepsItsJobsWhileEmptyControllersAnswer) {
   daemon_->link.dispatch(17, 1, until("go"), data_);
   ASSERT_TRUE(reaches(17, JobState::kRunning));

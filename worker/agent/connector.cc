@@ -120,7 +120,9 @@ int Connector::join(Index* revision) {
   if (options_.devices) options_.devices(&host);
   Join join{Role::kWorker, host, options_.instance, 0};
   join.short_leases = true;
-  join.results = supervisor_->results();
+  // Another cluster may have other attempts with these numbers.
+  const uint64_t last_id = has_joined_ ? joined_cluster_id_ : guard_.cluster_id_at_start();
+  if (last_id == guard_.cluster_id()) join.results = supervisor_->results();
   reboots_.describe(&join);
   guard_.restrict(&join);
   // Before the first push.

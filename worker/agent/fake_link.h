@@ -30,6 +30,7 @@ struct FakeCluster {
   int failing_joins = 0;       // the next so many fail
   uint32_t lease_ms = 0;
   std::string fault;  // of the host, as its last join told
+  std::vector<Report> results;  // likewise
   bool confirm_by_push = true;
   bool drop_notifies = false;
   size_t page = 2;                    // rows of a listing
@@ -82,6 +83,7 @@ class FakeLink : public client::Link {
     ++c_->joins;
     joined_generation_ = c_->generation;
     c_->fault = join.host.fault;
+    c_->results = join.results;
     out->revision = c_->index;
     out->outbox_applied = c_->outbox_applied;
     return 0;
