@@ -56,7 +56,7 @@ func (w writtenKeys) checkSignOn(c *Config) error {
 	}
 	noGroups := oidc.UserGroups == nil && oidc.ViewerGroups == nil
 	noMapping := len(oidc.UserDomains) == 0 && len(oidc.UserMap) == 0
-	const groups = "write [] to admit no group, or remove the key to admit everyone"
+	const groups = "name the groups to admit, or write [\"*\"] for everyone"
 	const mapping = "add an entry, or remove the key to accept any name"
 	for _, rule := range []struct {
 		key    string
@@ -67,7 +67,7 @@ func (w writtenKeys) checkSignOn(c *Config) error {
 		{"viewer_groups", noGroups, groups},
 		{"user_domains", noMapping, mapping},
 		{"user_map", noMapping, mapping},
-		{"min_uid", noMapping && oidc.MinUID == nil, "give a number, or remove the key to accept any UID but 0"},
+		{"min_uid", noMapping && oidc.MinUID == nil, "give a number, or remove the key to accept UIDs from 1000 on"},
 	} {
 		if _, isWritten := w["auth.oidc."+rule.key]; isWritten && rule.isOff {
 			return fmt.Errorf("auth.oidc.%s is empty; %s", rule.key, rule.remedy)
@@ -89,12 +89,12 @@ func (w writtenKeys) lostRestrictions(c *Config) error {
 		effects["auth.audience"] = "a token may have any audience"
 	}
 	if c.Auth.OIDC.Issuer != "" {
-		effects["auth.oidc.user_claim"] = "user names come from preferred_username"
+		effects["auth.oidc.user_claim"] = "nobody can sign on"
 	}
 	var lost []error
 	for _, key := range slices.Sorted(maps.Keys(effects)) {
 		if hasValue, isWritten := w[key]; isWritten && !hasValue {
-			lost = append(lost, fmt.Errorf("%s has no value, so %s; give one, or remove the key", key, effects[key]))
+			lost = append(lost, fmt.Errorf("%s has no value, so %s; give one", key, effects[key]))
 		}
 	}
 	return errors.Join(lost...)

@@ -24,7 +24,7 @@
 #include "controller/state/operations/jobs/admission/former_members.h"
 #include "controller/state/operations/jobs/admission/holds.h"
 #include "controller/state/operations/jobs/admission/queue_time.h"
-#include "controller/state/operations/jobs/attempts/late_results.h"
+#include "controller/state/operations/jobs/attempts/assumed_ends.h"
 #include "controller/state/operations/jobs/attempts/reservation_ends.h"
 #include "controller/state/operations/jobs/steps/steps.h"
 #include "controller/state/operations/jobs/attempts/unfenced.h"

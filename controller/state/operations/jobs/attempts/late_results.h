@@ -12,13 +12,6 @@
 
 namespace xce::state {
 
-// Call when the end of a script is recorded. It is assumed if the script's host is unreachable.
-void note_assumed_end(ApplyContext& context, Job& job);
-// Call for a job that restarts automatically, with its record from just before it began to wait.
-void keep_assumption(const Job& ended, Job& job);
-// A write from this attempt has been refused, because the controllers have ended the attempt.
-void note_refused_write(Tables& tables, JobId id, uint32_t attempt);
-
 // Applies a worker's report, if it corrects an assumed outcome. A repetition changes nothing.
 void correct_assumed_end(ApplyContext& context, const std::string& host, const Report& report);
 
