@@ -79,7 +79,6 @@ absl::Status read_setting(const std::string& text, LimitControl* control) {
   uint64_t& limit = control->limits.*field->value;
   if (is_bytes(*field)) {
     ASSIGN_OR_RETURN(limit, parse_size_bytes(value));
-    if (limit == 0) return absl::InvalidArgumentError("bytes cannot be 0; write 'unlimited'");
   } else {
     ASSIGN_OR_RETURN(limit, parse_number(value, 1, std::numeric_limits<int64_t>::max()));
   }

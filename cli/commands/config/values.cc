@@ -67,13 +67,6 @@ int64_t read_number(const toml::node& node, int64_t min, int64_t max, const char
 
 constexpr char kOrNone[] = R"(, or "none" for no limit)";
 
-// For the limits that are stored as 0 if there is none.
-template <typename Number>
-Number above_zero(const toml::node& node, Number limit) {
-  if (limit == 0) throw TomlError(node, absl::StrCat("expected a limit above 0", kOrNone));
-  return limit;
-}
-
 uint32_t read_seconds(const toml::node& node, int64_t min) {
   if (node.is_string()) return value_or_throw(node, parse_duration_s(read_text(node)));
   return static_cast<uint32_t>(
@@ -137,7 +130,7 @@ uint64_t read_user_limit(const toml::node& node, bool is_size) {
   // TOML's integers are signed, so the largest limits are strings.
   if (uint64_t large = 0; absl::SimpleAtoi(text, &large) && large > kMaxInt64) return large;
   if (is_size && !text.empty() && !absl::ascii_isdigit(static_cast<unsigned char>(text.back())))
-    return above_zero(node, value_or_throw(node, parse_size_bytes(text)));
+    return value_or_throw(node, parse_size_bytes(text));
   return static_cast<uint64_t>(
       read_number(node, 1, kMaxInt64, is_size ? R"(, a size such as "256M", or "none")" : kOrNone));
 }
@@ -275,9 +268,7 @@ ConfigValue budgets_value(std::vector<TimeBudget>* budgets) {
 ConfigValue memory_limit_value(uint32_t* mb) {
   return {memory_value(mb).write, [mb](const toml::node& node) {
             *mb = 0;
-            if (is_no_limit(node)) return;
-            memory_value(mb).read(node);
-            above_zero(node, *mb);
+            if (!is_no_limit(node)) memory_value(mb).read(node);
           }};
 }
 

@@ -136,7 +136,6 @@ class MistakesTest(messages_test.ShellTest):
             "xce account modify lab --max-running 0",
             "xce queue modify default --max-running 0",
             "xce account add lab --user root --queue-limits default:max-gpus=0",
-            "xce limits set bytes=0",
         ):
             self.assertIn("'unlimited'", self.sh(command, succeeds=False))
         said = self.sh("xce account modify lab --max-running zero")
