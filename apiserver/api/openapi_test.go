@@ -155,7 +155,7 @@ func TestEveryOperationAnswersAsItIsDescribed(t *testing.T) {
 		// Each error the same way: what nobody knows, and what the controllers may say.
 		bare, _, _ := strings.Cut(path, "?")
 		s.conforms(d, s.do(d.method, bare+"?no_such_key=1", body))
-		if need := d.op.Metadata[accessKey].(access); need == anybody || d.op.OperationID == "metrics" || d.op.OperationID == "whoami" || d.op.OperationID == "list-samples" || d.op.OperationID == "list-estimates" ||
+		if need := d.op.Metadata[accessKey].(access); need == anybody || d.op.OperationID == "metrics" || d.op.OperationID == "whoami" || d.op.OperationID == "list-samples" ||
 			d.op.OperationID == "list-host-changes" || d.op.OperationID == "parse-submission" || d.op.OperationID == "controller-metrics" {
 			continue
 		}

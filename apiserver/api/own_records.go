@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"time"
 
@@ -31,18 +32,18 @@ func (s *Server) listSamples(ctx context.Context, in *samplesInput) (*samplesOut
 	return out, nil
 }
 
-// A hidden job has no estimates, like one that does not exist.
+// The controllers say which job the ID means, because it may be an array's. A hidden job has no
+// estimates, like one that does not exist.
 func (s *Server) listEstimates(ctx context.Context, in *estimatesInput) (*estimatesOutput, error) {
-	out := &estimatesOutput{CacheControl: noStore}
-	out.Body.Estimates = s.options.Samples.Estimates(in.ID)
-	if !model.RightsOf(ctx).HidesJobs {
-		return out, nil
+	var job model.Job
+	text, err := s.backend.Ask(ctx, "jobinfo", object{"id": in.ID})
+	if err == nil {
+		err = json.Unmarshal(text, &job)
 	}
-	_, err := s.backend.Ask(ctx, "jobinfo", object{"id": in.ID})
-	if e := (*model.Error)(nil); errors.As(err, &e) && e.Status == model.StatusNoEnt {
-		out.Body.Estimates = out.Body.Estimates[:0]
-	} else if err != nil {
+	if e := (*model.Error)(nil); err != nil && !(errors.As(err, &e) && e.Status == model.StatusNoEnt) {
 		return nil, problemOf(ctx, err, true)
 	}
+	out := &estimatesOutput{CacheControl: noStore}
+	out.Body.Estimates = s.options.Samples.Estimates(job.ID)
 	return out, nil
 }

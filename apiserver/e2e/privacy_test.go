@@ -78,7 +78,8 @@ func TestNoRouteAndNoEventShowsPrivateData(t *testing.T) {
 	running := submit(`"command": ["sleep", "600"]`)
 	s.await(s.token, "GET jobs/"+running, 200, `"state":"RUNNING"`)
 	waiting := submit(`"command": ["true"], "array": "0-1"`)
-	s.await(s.token, "GET plan", 200, `"job_id":`+waiting)
+	firstTask := fmt.Sprint(s.expect(200, "GET", "jobs/"+waiting, "")["id"])
+	s.await(s.token, "GET plan", 200, `"job_id":`+firstTask)
 	s.await(s.token, "GET jobs/"+waiting, 200, `"estimated_start_time":"`)
 	own := s.heldJob(ann, "")
 	t.Cleanup(func() {
@@ -102,7 +103,7 @@ func TestNoRouteAndNoEventShowsPrivateData(t *testing.T) {
 			assert.Empty(t, hiddenNames.FindString(body), "%s as %s: %.2000s", line, user, body)
 		}
 		require.NotContains(t, bodies["GET jobs/"+waiting+"/estimates"], "start_time")
-		require.NotContains(t, bodies["GET plan"], `"job_id":`+waiting)
+		require.NotContains(t, bodies["GET plan"], `"job_id":`+firstTask)
 		require.Contains(t, bodies["GET /metrics"], `xce_running_jobs{account="(other)",queue="default"} 1`)
 	}
 	// An operator's viewer token sees the names, so the search above could have found them.

@@ -108,7 +108,7 @@ async function dependencies(job) {
   if (job.dependencies.length === 0) return null;
   const known = ids.length ? (await get(`jobs?limit=100&id=${ids.join()}`)).jobs : [];
   const box = (one) => {
-    const before = known.find((other) => other.id === one.job_id);
+    const before = known.find((other) => other.id === one.job_id || other.array_id === one.job_id);
     return make(
       "li",
       {},

@@ -172,6 +172,12 @@ type fault struct {
 	detail string
 }
 
+// answersFor says whether one of the IDs is the row's, or that of the array that begins with the row.
+func (r *row) answersFor(ids ...string) bool {
+	isFirst := r.ArrayID != nil && *r.ArrayID == r.ID-1
+	return slices.Contains(ids, strconv.Itoa(r.ID)) || isFirst && slices.Contains(ids, strconv.Itoa(*r.ArrayID))
+}
+
 func (m *mock) list(q map[string][]string, history bool) any {
 	get := func(name string) string {
 		if values := q[name]; len(values) > 0 {
@@ -190,7 +196,7 @@ func (m *mock) list(q map[string][]string, history bool) any {
 		}
 		if (states == "" || slices.Contains(strings.Split(states, ","), r.State)) && (get("user") == "" || get("user") == r.User) && (get("queue") == "" || get("queue") == r.Queue) &&
 			(get("name") == "" || get("name") == r.Name) && strings.Contains(r.Name, get("name_contains")) && (get("host") == "" || slices.Contains(r.Hosts, get("host"))) &&
-			(get("array_id") == "" || r.ArrayID != nil && get("array_id") == strconv.Itoa(*r.ArrayID)) && (get("id") == "" || slices.Contains(strings.Split(get("id"), ","), strconv.Itoa(r.ID))) {
+			(get("array_id") == "" || r.ArrayID != nil && get("array_id") == strconv.Itoa(*r.ArrayID)) && (get("id") == "" || r.answersFor(strings.Split(get("id"), ",")...)) {
 			found = append(found, r)
 		}
 	}
@@ -264,7 +270,7 @@ func (m *mock) read(path string, q map[string][]string) any {
 	case parts[0] == "jobs":
 		id, _ := strconv.Atoi(parts[1])
 		for _, r := range m.rows {
-			if id >= r.ID && id < r.ID+r.Tasks {
+			if id >= r.ID && id < r.ID+r.Tasks || r.answersFor(parts[1]) {
 				return r
 			}
 		}

@@ -113,6 +113,16 @@ func TestAnArrayIDShowsTheStateOfTheWholeArray(t *testing.T) {
 	p.shows("#job", "Requeue failed tasks")
 }
 
+func TestAnArrayWithItsOwnIDIsFoundByThatID(t *testing.T) {
+	cluster := newMock(6, 0)
+	cluster.add(row{ID: 9001, Name: "shards", User: "ann", ArrayID: ptr(9000), ArrayIndex: ptr(0), Tasks: 3, Indices: ptr("0-2"), State: "HELD"})
+	cluster.add(row{ID: 9004, Name: "merge", User: "ann", State: "PENDING", Dependencies: []any{object{"kind": "afterok", "job_id": 9000}}})
+	p := browse(t, cluster, "?job=9004", 1280, 900)
+	p.shows(".before", "shards 9000")
+	p.click(".before a")
+	p.shows("#whole-array", "3 tasks")
+}
+
 func TestADeadHostHasOneStatus(t *testing.T) {
 	cluster := newMock(6, 0)
 	host := cluster.hosts[5]
