@@ -98,8 +98,8 @@ func TestQueuesAreMadeChangedAndRemoved(t *testing.T) {
 	require.Equal(t, `queuectrl {"action":"create","max_running":10,"name":"night","priority":5}`, s.fake.controls[0])
 	require.Equal(t, 200, s.do("PATCH", "/api/v1/queues/q", `{"priority": 9}`).Code)
 	require.Equal(t, `queuectrl {"action":"update","name":"q","priority":9}`, s.fake.controls[1], "what is not given stays")
-	require.Equal(t, 200, s.do("PATCH", "/api/v1/queues/q", `{"max_time_s": 0, "allowed_users": ["ann"], "allowed_groups": [], "preemptible": false}`).Code)
-	require.Equal(t, `queuectrl {"action":"update","allowed_groups":[],"allowed_users":["ann"],"max_time_s":0,"name":"q","preemptible":false}`, s.fake.controls[2])
+	require.Equal(t, 200, s.do("PATCH", "/api/v1/queues/q", `{"max_time_s": "unlimited", "allowed_users": ["ann"], "allowed_groups": "all", "preemptible": false}`).Code)
+	require.Equal(t, `queuectrl {"action":"update","allowed_groups":"all","allowed_users":["ann"],"max_time_s":"unlimited","name":"q","preemptible":false}`, s.fake.controls[2])
 	for _, action := range []string{"open", "close", "start", "stop"} {
 		require.Equal(t, 200, s.do("POST", "/api/v1/queues/q/"+action, "").Code)
 	}
@@ -108,6 +108,8 @@ func TestQueuesAreMadeChangedAndRemoved(t *testing.T) {
 	require.Equal(t, 200, s.do("GET", "/api/v1/queues/q", "").Code)
 	s.problem(s.do("GET", "/api/v1/queues/none", ""), 404)
 	s.problem(s.do("PATCH", "/api/v1/queues/q", `{"allowed_users": [""]}`), 400)
+	s.problem(s.do("PATCH", "/api/v1/queues/q", `{"allowed_groups": []}`), 400)
+	s.problem(s.do("PATCH", "/api/v1/queues/q", `{"max_time_s": 0}`), 400)
 	s.problem(s.do("PATCH", "/api/v1/queues/q", `{}`), 400)
 	s.problem(s.do("PATCH", "/api/v1/queues/default", `{"default": false}`), 400)
 	s.problem(s.do("POST", "/api/v1/queues", `{"priority": 1}`), 400)
@@ -142,13 +144,14 @@ func TestLimitsAreShownAndChanged(t *testing.T) {
 	for _, part := range []string{`"user":"ann"`, `"jobs":{"limit":10000,"used":3}`, `"bytes":{"limit":null,`} {
 		require.Contains(t, body, part)
 	}
-	require.Equal(t, 200, s.do("PATCH", "/api/v1/limits?user=ann", `{"jobs": 20000, "bytes": 0}`).Code)
+	require.Equal(t, 200, s.do("PATCH", "/api/v1/limits?user=ann", `{"jobs": 20000, "bytes": "unlimited"}`).Code)
 	require.Equal(t, 200, s.do("PATCH", "/api/v1/limits", `{"requests_per_s": 50}`).Code)
 	require.Equal(t, 200, s.do("DELETE", "/api/v1/limits?user=*", "").Code)
-	require.Equal(t, []string{`limitctrl {"bytes":0,"jobs":20000,"user":"ann"}`, `limitctrl {"requests_per_s":50,"user":""}`, `limitctrl {"reset":true,"user":"*"}`},
+	require.Equal(t, []string{`limitctrl {"bytes":"unlimited","jobs":20000,"user":"ann"}`, `limitctrl {"requests_per_s":50,"user":""}`, `limitctrl {"reset":true,"user":"*"}`},
 		s.fake.controls)
 	s.problem(s.do("PATCH", "/api/v1/limits", `{}`), 400)
 	s.problem(s.do("PATCH", "/api/v1/limits", `{"jobs": -1}`), 400)
+	s.problem(s.do("PATCH", "/api/v1/limits", `{"bytes": 0}`), 400)
 }
 
 func TestControllersAreChanged(t *testing.T) {

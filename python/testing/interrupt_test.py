@@ -92,7 +92,7 @@ class InterruptTest(ClusterTest):
             "ready_in_next_wait()",
         ):
             with self.subTest(ending):
-                self.assertRegex(self.interrupt(ending), r"killing 6 jobs \(\d+-\d+\)")
+                self.assertRegex(self.interrupt(ending), r"killing 6 jobs \(\d+-\d+, \d+-\d+\)")
                 self.wait_until_no_job_is_left()
 
     def test_ctrl_c_that_another_thread_receives_ends_the_wait(self):
