@@ -23,6 +23,7 @@
 #include "common/base/host_port.h"
 #include "common/base/new_file.h"
 #include "model/tls/pki.h"
+#include "model/types/grace.h"
 #include "xce/config.h"
 
 namespace xce::cli {
@@ -33,7 +34,7 @@ constexpr uint16_t kWebPort = 9980;
 constexpr int kTokenHours = 365 * 24;
 constexpr int kSecondCtrlCMs = 3000;
 constexpr size_t kJobsACall = 1000;
-constexpr int kEndJobsMs = 15000;
+constexpr int kEndJobsMs = int{kDefaultGraceS + 10} * 1000;  // for jobs that ignore SIGTERM, too
 
 struct UpOptions {
   std::string data_dir;
