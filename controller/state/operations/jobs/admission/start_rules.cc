@@ -91,7 +91,8 @@ void record_access(const Tables& tables, const Admission& admission, JobSpec& sp
   const auto is_lost = [&](const std::string& queue) {
     return !lost_access(tables, spec, queue).empty();
   };
-  if (may_be_exception && absl::c_any_of(waiting_queues_of(spec), is_lost))
+  if (may_be_exception && !needs_no_access(spec) &&
+      absl::c_any_of(waiting_queues_of(spec), is_lost))
     set_access(groups, /*by_operator=*/true, spec);
 }
 
