@@ -81,12 +81,14 @@ TEST(Json, HasEveryFieldOfAPoolAndAnInstance) {
 TEST(Json, HasEveryFieldOfTheSchema) {
   expect_every_field<wire::Job>(  // of one job
       {"indices", "version", "compatibility", "slurmRules", "behindOthers", "keptMeanings",
-       "byVerdict"},
+       "byVerdict", "restores", "ownArrayId"},
       job_with);
   expect_every_field<wire::JobSpec>({"bodyHash"},
                                     [](auto from) { return json_of(wire::read_spec(from)); });
   expect_every_field<wire::Host>(
-      {"instance", "outboxApplied", "unfenced", "completing", "joinedTerm"}, as_json<Host>);
+      {"instance", "outboxApplied", "unfenced", "completing", "joinedTerm", "lastLaunchFailed",
+       "launchEvidence", "launchDrainEndMs"},
+      as_json<Host>);
   expect_every_field<wire::HostAttrs>(
       {"bootId", "workerId", "dataDirId", "hasProlog", "hasEpilog", "ownLocation"}, [](auto from) {
         Host host;

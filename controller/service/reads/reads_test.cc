@@ -12,6 +12,7 @@
 #include "controller/service/reads/ledger_read.h"
 #include "controller/state/snapshot.h"
 #include "controller/state/state.h"
+#include "controller/state/tables/limit_table.h"
 #include "common/net/frame.h"
 
 namespace xce::service {
@@ -135,6 +136,11 @@ TEST_F(Reads, ManyUsersAreListedInPages) {
 
 // An array that waits for hundreds of jobs: its tasks' rows are large, and were a page too many.
 TEST_F(Reads, RowsWithManyDependenciesFitAPage) {
+  Identity root = person("root");
+  root.uid = 0;
+  LimitControl unlimited;  // a million dependencies exceed the default limit on bytes
+  unlimited.mask = state::kAllLimits;
+  ASSERT_EQ(apply(root, unlimited).status, 0);
   JobSpec spec;
   auto body = std::make_shared<JobBody>();
   body->args = {"true"};

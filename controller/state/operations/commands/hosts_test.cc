@@ -218,7 +218,8 @@ TEST(Reports, AJobThatIsLostAgainAndAgainIsGivenUp) {
     c.notify("n1", {lost});
   }
   EXPECT_EQ(c.job(id).starts, 10u);
-  EXPECT_NE(c.job(id).reason.text().find("10 times"), std::string::npos) << c.job(id).reason;
+  const char* const count = c.state.version() < kVersion08 ? "10 times" : "10 of its attempts";
+  EXPECT_NE(c.job(id).reason.text().find(count), std::string::npos) << c.job(id).reason;
 }
 
 TEST(Reports, AJobGivenBackKeepsItsPlaceAndDoesNotCount) {

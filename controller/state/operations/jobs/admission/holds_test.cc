@@ -10,8 +10,8 @@ class Holds : public testing::Test {
   static JobId waiting_for_step(AttemptCluster& in, JobId* step) {
     const JobId id = in.start(a_job(), {"n1"});
     *step = in.start_step(id);
+    in.end(id, JobState::kCompleted);  // a job that is stopped would run until its steps have ended
     in.order(alice(), JobAction::kRequeue, id);
-    in.end(id, JobState::kKilled);
     EXPECT_EQ(in.shows(id), "HELD");
     return id;
   }
