@@ -40,8 +40,8 @@ def short_jobs(host: Host) -> None:
     host.sh(f"rm -f {SHARED}/short_jobs; : > {TRACING}/trace")
     host.sh(f"echo cgroup_mkdir cgroup_attach_task > {TRACING}/set_event")
     try:
-        first = host.submit(report, f"--array 1-{tasks} -o /dev/null")
-        jobs = range(first, first + tasks)
+        array = host.submit(report, f"--array 1-{tasks} -o /dev/null")
+        jobs = range(array + 1, array + 1 + tasks)
         expect([host.ended(job)["state"] for job in jobs], ["COMPLETED"] * tasks)
     finally:
         host.sh(f": > {TRACING}/set_event")

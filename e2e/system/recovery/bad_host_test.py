@@ -10,8 +10,8 @@ from recovery_test import SiteTest
 class BadHostTest(SiteTest):
     def test_fenced_host_is_drained_after_its_second_loss(self) -> None:
         for state_after_boot in ("UP", "DRAINED"):
-            # Without --requeue it would wait for five minutes, but for the fencing program.
-            job_id = self.start_on("n1 n3", "", "sleep 1000")
+            # It would wait for five minutes, but for the fencing program.
+            job_id = self.start_on("n1 n3", "--no-requeue", "sleep 1000")
             self.faults.power_off("n3")
             self.reaches(job_id, "LOST")
             self.faults.repair()

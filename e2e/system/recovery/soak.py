@@ -19,7 +19,13 @@ from faults import FINAL_STATES, HOSTS, Faults, host_states, job, run, wait_for
 JOBS_AT_ONCE = 4
 # A frozen host runs its processes for a moment when it wakes, until its shepherds read the clock.
 WAKING_S = 1.0
-KINDS = ["--requeue=expedite", "--requeue=expedite", "--requeue", "--no-requeue", "--no-kill"]
+KINDS = [
+    "--requeue=expedite",
+    "--requeue=expedite",
+    "--requeue",
+    "--no-requeue",
+    "--no-kill --no-requeue",
+]
 # Each rank logs that it is alive. Rank 0 also logs when each successful checkpoint was requested.
 RANK = r"""#!/bin/bash
 log() { echo "$1 $XCE_JOB_ID $XCE_ATTEMPT $XCE_HOST $2" >> ledger; }
@@ -53,7 +59,8 @@ class Soak:
         self.update_jobs()
         while len(self.alive) < JOBS_AT_ONCE:
             kind, nodes = self.random.choice(KINDS), self.random.randint(2, 3)
-            job_id = int(run("sbatch", "--parsable", f"-N{nodes}", kind, "--wrap", "srun ./rank"))
+            options = ["--parsable", f"-N{nodes}", *kind.split()]
+            job_id = int(run("sbatch", *options, "--wrap", "srun ./rank"))
             self.kinds[job_id] = kind
             self.alive.add(job_id)
 

@@ -79,8 +79,8 @@ class ShortJobsTest(ClusterTest):
     def run_arrays(self, *arguments):
         """Runs one array for each string of arguments, at once, and returns the tasks by ID."""
         submit = f"xce submit --quiet --array 1-{TASKS // len(arguments)} -o /dev/null"
-        firsts = [int(self.sh(f"{submit} {each}").split()[0]) for each in arguments]
-        ids = [first + i for first in firsts for i in range(TASKS // len(arguments))]
+        arrays = [int(self.sh(f"{submit} {each}").split()[0]) for each in arguments]
+        ids = [array + 1 + i for array in arrays for i in range(TASKS // len(arguments))]
         self.attempt("xce wait " + " ".join(map(str, ids)))
         jobs = json.loads(self.sh("xce jobs --all --limit 10000 --json 2> /dev/null"))["jobs"]
         return {job["id"]: job for job in jobs if job["id"] in ids}
