@@ -14,6 +14,8 @@
 namespace xce::cli {
 namespace {
 
+constexpr char kInUtf16[] = "is in UTF-16; save it as UTF-8";
+
 // Fills in `rest` and `misspelled`. Returns false if the line has no such mark.
 bool read_mark(std::string_view line, std::string_view mark, MarkedLine* to) {
   const std::string start(line.substr(0, mark.size()));
@@ -23,7 +25,8 @@ bool read_mark(std::string_view line, std::string_view mark, MarkedLine* to) {
   const bool punctuated = next == ":" || next == "=";
   to->misspelled = punctuated || start != mark;
   if (to->misspelled) return after_blanks(to->rest.substr(punctuated ? 1 : 0)).substr(0, 1) == "-";
-  return next.empty() || next == "-" || blank_bytes(to->rest) != 0;
+  const bool undecodable = utf8::decode(to->rest).bytes == 0;  // such as Latin-1's no-break space
+  return next.empty() || next == "-" || blank_bytes(to->rest) != 0 || undecodable;
 }
 
 bool has_utf16_mark(std::string_view bytes) {
@@ -63,7 +66,7 @@ std::string convert_script(std::string_view name, std::string* bytes, size_t max
 }
 
 absl::Status check_utf8(std::string_view bytes) {
-  if (has_utf16_mark(bytes)) return absl::InvalidArgumentError("is in UTF-16; save it as UTF-8");
+  if (has_utf16_mark(bytes)) return absl::InvalidArgumentError(kInUtf16);
   for (int number = 1; !bytes.empty(); ++number) {
     const std::string_view line = bytes.substr(0, bytes.find_first_of("\r\n"));
     if (!utf8::is_valid(line))
@@ -86,12 +89,11 @@ absl::Status check_script(std::string_view name, std::string_view bytes, size_t 
                                                    max_bytes,
                                                    " bytes; move its data to a separate file"));
   }
-  if (bytes.substr(0, 4) == "\177ELF" || (!has_utf16_mark(bytes) && bytes.find('\0') != std::string_view::npos)) {
+  if (has_utf16_mark(bytes)) return absl::InvalidArgumentError(absl::StrCat(who, " ", kInUtf16));
+  if (bytes.substr(0, 4) == "\177ELF" || bytes.find('\0') != std::string_view::npos) {
     return absl::InvalidArgumentError(absl::StrCat(
         who, " is a binary file, not a script; run it with 'xce submit -- ", who, "'"));
   }
-  if (const absl::Status text = check_utf8(bytes); !text.ok())
-    return absl::InvalidArgumentError(absl::StrCat(who, " ", text.message()));
   if (bytes.substr(0, 2) != "#!") {
     return absl::InvalidArgumentError(
         absl::StrCat(who, " has no #! line; add a first line such as ", first_line_for(name)));
@@ -185,6 +187,7 @@ absl::StatusOr<std::vector<Directive>> read_directives(std::string_view name,
     if (marked.embedded || (!marked.in_head && first == std::string::npos)) continue;
     if (!marked.in_head)
       return invalid("this #XCE line comes after the first command; move it up, or remove it");
+    if (!utf8::is_valid(marked.rest)) return invalid(kOptionLineNotUtf8);
     if (marked.misspelled || run_together)
       return invalid("this line looks like an option; begin it with '#XCE ', or remove it");
     if (marked.rest.find('\r') < marked.rest.find_last_not_of(" \t\r") &&

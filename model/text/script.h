@@ -23,9 +23,12 @@ std::string convert_script(std::string_view name, std::string* bytes, size_t max
 // after the file's name.
 absl::Status check_utf8(std::string_view bytes);
 
-// OK when `bytes` can be run as a job script: not empty, in UTF-8, with a #! line, at most
+// OK when `bytes` can be run as a job script: not empty, not in UTF-16, with a #! line, at most
 // max_bytes. InvalidArgument otherwise, saying what to do. `name` is how the message calls it.
 absl::Status check_script(std::string_view name, std::string_view bytes, size_t max_bytes);
+
+// A script is bytes to its interpreter, so only its option lines must be UTF-8.
+inline constexpr char kOptionLineNotUtf8[] = "this line is not valid UTF-8; save the file as UTF-8";
 
 // The length of the blank that `text` begins with, or 0. Besides spaces and tabs, these are the
 // no-break and zero-width spaces that come with text copied from a web page.
@@ -57,7 +60,7 @@ struct Directive {
 
 inline constexpr size_t kMaxDirectives = 1000;  // lines
 // The #XCE lines in the head of a script. InvalidArgument names a line that cannot be split, is
-// misspelled, or comes after the first command.
+// misspelled or not UTF-8, or comes after the first command.
 absl::StatusOr<std::vector<Directive>> read_directives(std::string_view name,
                                                        std::string_view bytes);
 

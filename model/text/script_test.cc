@@ -32,7 +32,6 @@ TEST(CheckScript, RefusesWithAdvice) {
               "xce submit -- job.sh");
   expect_says(refusal(std::string_view("#!/bin/sh\n\0", 11)), "is a binary file, not a script");
   expect_says(refusal("#!/bin/sh\r\necho\r\n"), "Windows line endings");
-  expect_says(refusal("#!/bin/sh\n\n# Jos\xe9\n"), "job.sh is not valid UTF-8 on line 3");
   expect_says(refusal("#!\necho\n"), "has no interpreter");
   expect_says(refusal("#!/bin/sh\n" + std::string(100, '#'), 50),
               "too large: a script is limited to 50 bytes");
@@ -72,6 +71,18 @@ TEST(Directives, OnlyTheHeadCounts) {
   EXPECT_EQ((*read)[1].words, (std::vector<std::string>{"--hold"}));
   expect_says(std::string(read_directives("job.sh", "#!/bin/sh\nset -e\n#XCE --hold\n").status().message()),
               "job.sh:3: this #XCE line comes after the first command");
+}
+
+TEST(Directives, AreTheOnlyLinesThatMustBeUtf8) {
+  const std::string script = "#!/bin/sh\n# Jos\xe9\n#XCE --name Jos\u00e9\nexit\n\x1f\x8b\xff\xfe\n";
+  EXPECT_TRUE(check_script("job.sh", script, kLimit).ok());
+  const auto read = read_directives("job.sh", script);
+  ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_EQ(read->size(), 1u);
+  for (const char* line : {"#XCE --name Jos\xe9", "#XCE\xa0--hold"}) {
+    const auto refused = read_directives("job.sh", std::string("#!/bin/sh\n") + line);
+    expect_says(std::string(refused.status().message()), "job.sh:2: this line is not valid UTF-8");
+  }
 }
 
 TEST(Directives, SurviveBeingCopiedFromAWebPage) {

@@ -15,6 +15,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
+#include "common/base/utf8.h"
 #include "model/text/script.h"
 
 namespace xce::slurm {
@@ -61,6 +62,7 @@ absl::StatusOr<std::vector<ScriptLine>> marked_lines(std::string_view script,
     if (!text.empty() && text[0] != '#') --commands;
     for (const std::string_view mark : marks) {
       if (line.substr(0, mark.size()) != mark) continue;
+      if (!utf8::is_valid(line)) return line_error(number, cli::kOptionLineNotUtf8);
       std::optional<LineWords> words =
           split_directive(cli::with_plain_blanks(line.substr(mark.size())));
       if (!words) return line_error(number, "a quote is not closed");

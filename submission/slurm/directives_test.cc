@@ -33,6 +33,13 @@ TEST(Directives, StopAtTheFirstCommand) {
   EXPECT_EQ(directives_text(sbatch_lines(" #SBATCH -n1\n##SBATCH -n2\ntrue\n#SBATCH -n3")), "");
 }
 
+TEST(Directives, AreTheOnlyLinesThatMustBeUtf8) {
+  EXPECT_EQ(directives_text(sbatch_lines("# Jos\xe9\n#SBATCH -n1\nexit\n#SBATCH \x8b")), "-n1");
+  const std::string refusal = "2: this line is not valid UTF-8; save the file as UTF-8";
+  EXPECT_EQ(directives_text(sbatch_lines("\n#SBATCH -J Jos\xe9")), refusal);
+  EXPECT_EQ(directives_text(foreign_lines("\n#PBS -N Jos\xe9")), refusal);
+}
+
 TEST(Directives, TranslatePbsAndLsf) {
   EXPECT_EQ(directives_text(foreign_lines("#PBS -N x -j oe -l nodes=2:ppn=4,walltime=1:00:00")),
             "--job-name=x|--nodes=2|--ntasks=8|--time=1:00:00");
