@@ -21,6 +21,7 @@ namespace {
 
 struct JobProcess {
   JobId job = 0;
+  std::string array;  // empty unless the job is a task of one
   std::string step = "batch", local_rank = "0", rank = "0";
 };
 
@@ -34,6 +35,7 @@ std::optional<JobProcess> job_process(uint32_t pid) {
     const std::string value = cli::printable(entry.substr(entry.find('=') + 1));
     on_worker = on_worker || name == "XCE_HOST";
     if (name == "XCE_JOB_ID" && !absl::SimpleAtoi(value, &process.job)) return std::nullopt;
+    if (name == "XCE_ARRAY_ID") process.array = value;
     if (name == "SLURM_STEP_ID") process.step = value;
     if (name == "SLURM_LOCALID") process.local_rank = value;
     if (name == "SLURM_PROCID") process.rank = value;
@@ -64,8 +66,9 @@ int scontrol_listpids(const std::vector<std::string>& words) {
     uint32_t pid = 0;
     if (!absl::SimpleAtoi(entry.path().filename().string(), &pid)) continue;
     const std::optional<JobProcess> process = job_process(pid);
-    if (process && (wanted.empty() || wanted == absl::StrCat(process->job) ||
-                    wanted == absl::StrCat(process->job, ".", process->step)))
+    if (process &&
+        (wanted.empty() || wanted == process->array || wanted == absl::StrCat(process->job) ||
+         wanted == absl::StrCat(process->job, ".", process->step)))
       lines[pid] = absl::StrFormat("%-8d %-8d %-6s %-7s %-8s\n", pid, process->job, process->step,
                                    process->local_rank, process->rank);
   }

@@ -53,22 +53,26 @@ def an_array_is_unfinished_until_its_last_task_ends(folder: pathlib.Path) -> Non
     script = "--wrap '[ $SLURM_ARRAY_TASK_ID = 1 ] || exec sleep 300'"
     array = submit(folder, f"-o /dev/null -a 1-4%1 {script}")
     eventually(folder, f"squeue -h -j {array} -t R -o %K", "2")
+    first = int(array) + 1
     for state in ("PENDING", "RUNNING"):
-        for options in ("", "-r"):
-            listed = f"squeue -h -t all -j {array} {options} -o '%A %T'"
-            expect(folder, f"{listed} | grep '^{array} '", f"{array} {state}")
+        # In the columns, each task has its own ID, and a row of pending tasks the array's.
+        for options in (f"-j {array}", ""):
+            listed = f"squeue -h -t all {options} -o '%F %A %K' | sed -n 's/^{array} //p' | sort -n"
+            rows = [f"{array} 3-4%1"] * (state == "PENDING") + [f"{first} 1", f"{first + 1} 2"]
+            expect(folder, listed, "\n".join(rows))
+        listed = f"squeue -h -r -t all -j {array} -o %A | sort -n | xargs"
+        count = 4 if state == "PENDING" else 2
+        expect(folder, listed, " ".join(str(first + i) for i in range(count)))
         accounted = f"sacct -nP -j {array} -o jobidraw,state | grep '^{array}|'"
-        expect(folder, accounted, f"{array}|COMPLETED\n{array}|{state}")
-        # In a list of all jobs, each task has its own ID.
-        expect(folder, f"squeue -h -t all -o '%A %K' | grep '^{array} '", f"{array} 1")
+        expect(folder, accounted, f"{array}|{state}")
         record = rf"\AJobId={array} .* JobState={state} "
         expect_match(folder, f"scontrol -o show job {array}", record)
         expect_match(folder, f"seff {array}", f"^State: {state}")
         for form in ("--json", "--json=v0.0.42"):
-            first = json.loads(cases.sh(f"squeue -t all -j {array} {form}", folder))["jobs"][0]
-            assert first["job_id"] == int(array) and state in first["job_state"], first
+            heir = json.loads(cases.sh(f"squeue -t all -j {array} {form}", folder))["jobs"][0]
+            assert heir["job_id"] == int(array) and state in heir["job_state"], heir
         cases.sh(f"scancel {array}_3 {array}_4", folder)
-    expect(folder, f"sacct -nPX -j {array}_1 -o jobidraw,state", f"{array}|COMPLETED")
+    expect(folder, f"sacct -nPX -j {array}_1 -o jobidraw,state", f"{first}|COMPLETED")
 
 
 def accounts_and_qos_may_be_typed_in_capitals(folder: pathlib.Path) -> None:

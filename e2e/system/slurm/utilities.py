@@ -24,6 +24,16 @@ def windows_scripts(folder: pathlib.Path) -> None:
     expect(folder, "cat -v ran", "clean!\nclean!")
 
 
+def scripts_are_bytes(folder: pathlib.Path) -> None:
+    for command, line in (("sbatch", b"#SBATCH -J "), ("xce submit", b"#XCE --name ")):
+        body = b"\n# Jos\xe9\ntail -n 1 $0 >> ran; exit\n\x8b\xff\n"
+        (folder / "job.sh").write_bytes(b"#!/bin/sh\n" + line + b"plain" + body)
+        cases.sh(f"{command} --wait job.sh", folder)
+        (folder / "job.sh").write_bytes(b"#!/bin/sh\n" + line + b"Jos\xe9" + body)
+        expect_match(folder, f"! {command} job.sh", "job.sh:2: this line is not valid UTF-8")
+    expect(folder, "od -An -tx1 ran", "8b ff 0a 8b ff 0a")
+
+
 def first_task(folder: pathlib.Path) -> None:
     array = submit(folder, "-a 1-2 --wrap '[ $SLURM_ARRAY_TASK_ID = 1 ]'")
     await_state(folder, submit(folder, f"-d afterok:{array}_1 --wrap true"), "COMPLETED")
@@ -46,8 +56,11 @@ def job_updates(folder: pathlib.Path) -> None:
     eventually(folder, f"squeue -h -t R -j {array} | wc -l", "1")
     cases.sh(f"scontrol update jobid={array} ArrayTaskThrottle=3", folder)
     eventually(folder, f"squeue -h -t R -j {array} | wc -l", "3")
-    pids = cases.sh(f"scontrol listpids {array} | tail -n +2", folder).split()
-    expect_match(folder, f"scontrol pidinfo {pids[0]}", f"Slurm JobId={array} ends at")
+    tasks = [str(int(array) + index) for index in (1, 2, 3)]
+    owners = f"scontrol listpids {array} | awk 'NR > 1 {{print $2}}' | sort -nu | xargs"
+    eventually(folder, owners, " ".join(tasks))
+    pids = cases.sh(f"scontrol listpids {tasks[0]} | tail -n +2", folder).split()
+    expect_match(folder, f"scontrol pidinfo {pids[0]}", f"Slurm JobId={tasks[0]} ends at")
     cases.sh("touch other/go", folder)
     eventually(folder, "cat other/out.4", str(folder / "other"))
 
@@ -67,7 +80,7 @@ def administration(folder: pathlib.Path) -> None:
     )
     expect_match(folder, "squeue -w nosuch", "Invalid node name nosuch", code=1)
     expect(folder, "squeue -h --partitions=p -O gres", "")
-    job = submit(folder, "-w n3 --wrap 'srun sleep 600; sleep 600'")
+    job = submit(folder, "-w n3 --no-requeue --wrap 'srun sleep 600; sleep 600'")
     eventually(folder, f"squeue -h -s -j {job} -o %i | grep -c '[.]0'", "1")
     cases.sh(f"scontrol update stepid={job}.0 timelimit=2", folder)
     expect(folder, f"squeue -h -s {job}.0 -o %l", "2:00")
@@ -77,7 +90,7 @@ def administration(folder: pathlib.Path) -> None:
     job = submit(folder, "-w n3 --wrap 'sleep 600'")
     await_state(folder, job, "RUNNING")
     cases.sh("scontrol update nodename=a1,n3 state=down reason=test", folder, code=1)
-    await_state(folder, job, "CANCELLED")
+    await_state(folder, job, "PENDING")
     cases.sh("scontrol update nodename=n3 state=resume", folder)
 
 
@@ -286,6 +299,7 @@ ALL = (
     a_drain_hides_no_busy_host,
     limits_per_account_name_their_command,
     windows_scripts,
+    scripts_are_bytes,
     first_task,
     job_updates,
     administration,
