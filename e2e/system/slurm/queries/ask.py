@@ -13,7 +13,7 @@ import urllib.error
 import urllib.request
 
 import scene
-from query import SCENE_S, START_S, WHEN, Answer, Facts, Query, with_dates
+from query import SCENE_S, START_S, WHEN, Answer, Facts, Query, as_typed
 
 LIMIT_S = 60  # for one query
 
@@ -30,7 +30,7 @@ def _get(path: str, token: str) -> tuple[int, str]:
 
 
 def _ask(query: Query, facts: Facts, token: str) -> Answer:
-    words = [with_dates(word, facts) for word in query.words]
+    words = [as_typed(word, facts) for word in query.words]
     if words[0] == "GET":
         return Answer(*_get(words[1], token), "", facts)
     variables = os.environ | dict(query.variables)

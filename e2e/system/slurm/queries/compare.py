@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import rows
 import rules
-from query import Answer, Facts, Query, with_dates
+from query import SWEEP, Answer, Facts, Query, as_typed
 from rows import Cell, Row
 from rules import Rule
 
@@ -58,7 +58,10 @@ def _masked(command: str, cell: Cell, facts: Facts, used: set[str] | None) -> Ce
     for rule in _rules_for(rules.VARYING, key):
         text = _applied(rule, text, facts)
     # Padding counts, except around a value whose length may differ.
-    return cell if text == plain and not documented else cell._replace(text=text)
+    text = cell.text if text == plain and not documented else text
+    if re.fullmatch(rules.WITH_ARRAY_IDS, key):
+        text = re.sub(rf"(?<![\w:.]){facts.sweep}(?![\d:])", SWEEP, text)
+    return cell._replace(text=text)
 
 
 def _tie(query: Query, row: Row) -> tuple[str, ...]:
@@ -76,7 +79,7 @@ def _normalized(query: Query, answer: Answer, used: set[str] | None) -> list[Row
     text = answer.out
     if query.form == "json":  # it repeats the command line, whose dates count from the run's day
         for word in query.words:
-            typed = with_dates(word, answer.facts)
+            typed = as_typed(word, answer.facts)
             for written in {typed, typed.replace("/", "\\/")} - {word}:
                 text = text.replace(f'"{written}"', f'"{word}"')
     if used is not None and query.form == "records":

@@ -13,7 +13,7 @@ import recorded
 import scene
 from compare import Difference, Verdict, compare
 from generate import generate
-from query import ALL, START_S, Answer, Column, Facts, Query
+from query import ALL, START_S, Answer, Column, Facts, Query, as_typed
 
 SLURM = Facts(1_800_000_000, "2027-01-15", [0, 2, 5, 6], {"14": "13"})
 LATER = Facts(1_800_900_000, "2027-01-25", [1, 4, 8, 9], {"13": "13"})
@@ -72,6 +72,15 @@ class Rules(unittest.TestCase):
         query = table("squeue", "jobid")
         self.assertEqual(kinds(query, "14\n", "13\n"), [])
         self.assertEqual(kinds(query, "4\n", "5\n"), ["squeue jobid"])
+
+    def test_the_second_array_may_have_a_later_id(self):
+        facts = LATER._replace(sweep="17")
+        for field, differs in (("arrayjobid", False), ("stepid", False), ("numcpus", True)):
+            answers = Answer(0, "16\n", "", SLURM), Answer(0, "17\n", "", facts)
+            self.assertEqual(bool(compare(table("squeue", field), *answers).differences), differs)
+        words = ("-j16_1,3,16", "/job/16", "-o%16j", "16:00", "for n in 1 16")
+        typed = [as_typed(word, facts) for word in words]
+        self.assertEqual(typed, ["-j17_1,3,17", "/job/17", *words[2:]])
 
     def test_only_rows_with_equal_keys_may_swap(self):
         query = table("squeue", "name", "state", sorted_by=("state",))

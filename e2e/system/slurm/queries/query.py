@@ -13,6 +13,7 @@ SCENE_S = 480  # it must be over before the next minute that ends in 0
 STAGES = ("setup", "submission", "steps", "ends")
 # A query with this variable, "before" or "after", runs alone and outside the scene.
 WHEN = "QUERY_WHEN"
+SWEEP = "16"  # the ID of the scene's second array in Slurm, and in the queries
 ALL = "*"  # as the only column, it stands for those that the header names
 
 
@@ -60,15 +61,17 @@ class Facts(NamedTuple):
     today: str  # the local date, as 2027-01-20
     stages: list[int]  # when each stage of the scene was over, in seconds after the start
     arrays: dict[str, str]  # the ID of each task's array, by the task's own ID
+    sweep: str = SWEEP  # that array's ID in this run
 
 
-def with_dates(word: str, facts: Facts) -> str:
+def as_typed(word: str, facts: Facts) -> str:
     """A word of a query as it is typed in that run."""
 
     def date(found: re.Match[str]) -> str:
         day = datetime.date.fromisoformat(facts.today) + datetime.timedelta(int(found[1]))
         return day.strftime(found[2])
 
+    word = re.sub(rf"(?:^|(?<=[,=/])|(?<=^-[js])){SWEEP}(?=$|[,_.?&])", facts.sweep, word)
     return re.sub(r"<(-?\d+)d ([^>]*)>", date, word)
 
 

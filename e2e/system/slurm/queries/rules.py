@@ -119,6 +119,12 @@ VARYING = (
     Rule("message", r"json (errors|warnings)\.(description|source)", '^".*"$', "<text>"),
 )
 
+# An array of XCE takes one more ID, so the next has another. In these fields it gets Slurm's.
+WITH_ARRAY_IDS = (
+    r"(squeue|sacct|sprio|sstat) line|\w+ ((array)?jobid|jobarrayid|stepid|std(out|err))"
+    r"|json .*(job_id(\.number)?|steps?\.id|std(out|err)_expanded|standard_(output|error))"
+)
+
 _UNMEASURED = (
     r"(max|ave)(disk|pages|vmsize).*|avecpufreq|consumedenergy.*|mincpu.*|maxrss(node|task)"
     r"|tresusage(out.*|inmin.*|inmax(node|task))"

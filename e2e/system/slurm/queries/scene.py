@@ -1,7 +1,8 @@
 """Fills the cluster whose commands are on PATH with the jobs that all queries look at.
 
-The jobs get the same IDs and hosts in Slurm and XCE. They start and end in stages that
-share no second, so that each time can be named after its stage. Then nothing changes.
+The jobs get the same hosts in Slurm and XCE, and all but the last the same IDs. They start and end
+in stages that share no second, so that each time can be named after its stage. Then nothing
+changes.
 """
 
 import os
@@ -10,7 +11,7 @@ import shutil
 import subprocess
 import time
 
-from query import START_S, Facts
+from query import START_S, SWEEP, Facts
 
 SITE = """
 sacctmgr -i add qos high
@@ -64,8 +65,9 @@ JOBS = {
     11: "-J timed --begin=2037-01-20T12:30:00 -t 1-0 --gpus-per-node=2 idle.sh",
     12: "-J blocked -w n1 -c4 -t 10 idle.sh",
     13: "-J tiles -a 1-3 -w n2 -t 10 tiles.sh",
-    16: "-J sweep -a 0-5%2 -p short -w n2 -t 40 -o sweep-%A_%a.out idle.sh",
 }
+# Its ID is 16, or 17 where the array before it has an ID that none of its tasks has.
+SWEEP_OPTIONS = "-J sweep -a 0-5%2 -p short -w n2 -t 40 -o sweep-%A_%a.out idle.sh"
 PATIENCE_S = 60
 REPORT_MINUTE = 31  # from this minute of an hour on, Slurm's sreport includes the hour
 
@@ -100,13 +102,19 @@ def _set_up() -> None:
         _sh(ONLY_XCE)
 
 
+def _sweep() -> str:
+    return _sh("squeue -h -n sweep -o %F").split()[0]
+
+
 def _submit() -> None:
     for job, options in JOBS.items():
         if (got := _sh(f"sbatch --parsable {options}")) != str(job):
             raise OSError(f"job {job} got the ID {got}")
         if "tiles" in options:
             _await(f"squeue -h -t R -j {job} -o %K", "1 2 3")
-    _await("squeue -h -t R -o %i", "1 2 3 4 5 6 13_1 13_2 13_3 16_0 16_1")
+    if (sweep := _sh(f"sbatch --parsable {SWEEP_OPTIONS}")) not in (SWEEP, "17"):
+        raise OSError(f"job {SWEEP} got the ID {sweep}")
+    _await("squeue -h -t R -o %i", f"1 2 3 4 5 6 13_1 13_2 13_3 {sweep}_0 {sweep}_1")
 
 
 def _start_steps() -> None:
@@ -118,12 +126,13 @@ def _start_steps() -> None:
 def _end_jobs() -> None:
     pathlib.Path("ends").touch()
     _sh("scancel 6 7")
-    _await("squeue -h -t R,CG -o %i", "1 2 3 10 16_0 16_1")
+    _await("squeue -h -t R,CG -o %i", "1 2 3 10 {0}_0 {0}_1".format(_sweep()))
     _await("squeue -h -s -j 3,10 -o %i", "3.batch 3.1 10.batch")
 
 
 def _await_accounting() -> None:
-    running = "1 1.batch 1.0 2 2.batch 3 3.batch 3.1 10 10.batch 16_0 16_0.batch 16_1 16_1.batch"
+    running = "1 1.batch 1.0 2 2.batch 3 3.batch 3.1 10 10.batch"
+    running += " {0}_0 {0}_0.batch {0}_1 {0}_1.batch".format(_sweep())
     _await("sacct -nP -o jobid,state | sed -n 's/|RUNNING//p'", running)
     _await("sacct -nPX -o jobname | sed -n /allocation/p", "")
     _await("squeue -h -t PD -o %r", "JobHeldUser Dependency BeginTime Resources JobArrayTaskLimit")
@@ -155,6 +164,9 @@ def play(folder: pathlib.Path) -> Facts:
         stage()
         stages.append(_end_stage(start))
     _await_accounting()
-    rows = (line.split() for line in _sh("squeue -h -r -t all -j 13,16 -o '%A %F'").splitlines())
+    arrays = {"13": "13", (sweep := _sweep()): SWEEP}
+    for line in _sh(f"squeue -h -r -t all -j 13,{sweep} -o '%A %F'").splitlines():
+        task, array = line.split()
+        arrays[task] = arrays[array]
     today = time.strftime("%F", time.localtime(start))
-    return Facts(start, today, stages, {task: array for task, array in rows})
+    return Facts(start, today, stages, arrays, sweep)
