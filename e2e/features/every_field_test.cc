@@ -221,7 +221,7 @@ TEST(EveryFieldOfAJob, IsInItsJson) {
   // The array became tasks. The others are for the daemons and for Slurm's commands.
   expect_of_each("JSON",
                  {"spec.array", "spec.bodyHash", "version", "compatibility", "slurmRules",
-                  "behindOthers", "keptMeanings", "byVerdict"},
+                  "behindOthers", "keptMeanings", "byVerdict", "restores", "ownArrayId"},
                  [&](const Job& job) { return json_of(job, true) != plain; });
 }
 
