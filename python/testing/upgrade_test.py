@@ -47,6 +47,11 @@ def setUpModule():
     for release, env in (("0.4", OLD), ("0.5", OF_0_5), ("0.7", OF_0_7)):
         tree = history.unpack(release, Path(folder.name, release), "python", "VERSION")
         env["PYTHONPATH"] = str(tree / "python")
+    # With today's libxce, an array's tasks follow its ID. This changes nothing that 0.4 stores.
+    session = Path(OLD["PYTHONPATH"], "xce/_session.py")
+    session.write_text(
+        session.read_text().replace("indices, first_id)", "indices, first_id + (len(tasks) > 1))")
+    )
 
 
 class UpgradeTest(ClusterTest):

@@ -29,7 +29,31 @@ DIFFERENCES = [
     Difference(
         r"xce job \$array --json", r"^\.(array_id|task_count|counts)\b", "`task_count` and `counts`"
     ),
+    Difference(
+        "", r"\.(allocations|attempts)\[\]\.memory_mb=0$", "without a memory request reserves"
+    ),
 ]
+
+
+@dataclass(frozen=True)
+class Edit:
+    """A change to the last release's scripts and examples, without which they fail today."""
+
+    old: str  # a pattern
+    new: str
+    changelog: str  # as in Difference
+
+    def apply(self, text: str) -> str:
+        """Returns the text with every match replaced."""
+        return re.sub(self.old, self.new, text)
+
+
+TIME_UNIT = Edit(r"--time 1\n", "--time 1s\n", "refuse a `--time` without a unit")
+# The test's cluster has one host, and each part needs its own.
+WAIT_FOR_HOSTS = Edit("--hold --part", "--hold --wait-for-hosts --part", "Add `--wait-for-hosts`")
+# Only for the release's own package: Python's map replaces the arrays.
+NO_MAPS = Edit(r"executor\.map(_futures)?\(", "map(", "the maps of earlier packages fail")
+EDITS = [TIME_UNIT, WAIT_FOR_HOSTS, NO_MAPS]
 
 
 def apply_to_headers(include_dir: Path) -> None:

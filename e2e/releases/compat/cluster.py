@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import history
+from accepted_differences import TIME_UNIT
 
 sys.path.append(str(Path(__file__).resolve().parents[3] / "e2e/framework"))
 from launcher import Launcher
@@ -70,8 +71,8 @@ def running(built: Path, directory: Path) -> Iterator[Cluster]:
     _link_programs(built, directory / "bin")
     (directory / ".curlrc").write_text(CURLRC)
     history.unpack(history.LAST, directory, "examples")
-    overtime = directory / "examples/overtime.sh"  # the changelog's upgrade step for --time
-    overtime.write_text(overtime.read_text().replace("--time 1\n", "--time 1s\n"))
+    overtime = directory / "examples/overtime.sh"
+    overtime.write_text(TIME_UNIT.apply(overtime.read_text()))
     env = {"PATH": f"{directory}/bin:/usr/bin:/bin", "HOME": str(directory), "LANG": "C.UTF-8"}
     launcher = Launcher(directory, built, env)
     launcher.env["XCE_MASTERS"] = launcher.masters

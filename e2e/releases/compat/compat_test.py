@@ -12,7 +12,7 @@ import cluster
 import facts
 import history
 import session
-from accepted_differences import DIFFERENCES
+from accepted_differences import DIFFERENCES, EDITS, NO_MAPS, WAIT_FOR_HOSTS
 
 ROOT = Path.cwd()  # the runfiles, laid out like bazel-bin and the source tree together
 LIBRARY = ROOT / "libxce/abi/libxce.so.0"
@@ -32,7 +32,7 @@ class OldPrograms(unittest.TestCase):
         cls.cluster = stack.enter_context(cluster.running(ROOT, directory))
         cls.tree = history.unpack(history.LAST, directory / "release")
         # First, because its job ids are those of a new cluster.
-        cls.steps = list(session.run(cls.cluster))
+        cls.steps = list(session.run(cls.cluster, WAIT_FOR_HOSTS.apply))
 
     def succeed(self, line: str) -> str:
         done = self.cluster.shell(f"export LD_LIBRARY_PATH={LIBRARY.parent}; {line}")
@@ -70,7 +70,7 @@ class OldPrograms(unittest.TestCase):
 
     def test_the_changelog_has_each_accepted_difference(self) -> None:
         newest = " ".join((ROOT / "CHANGELOG.md").read_text().split("\n## ")[1].split())
-        self.assertEqual([each for each in DIFFERENCES if each.changelog not in newest], [])
+        self.assertEqual([each for each in DIFFERENCES + EDITS if each.changelog not in newest], [])
 
     def test_c_examples_work_when_recompiled(self) -> None:
         self.run_c_examples(HEADERS)
@@ -84,10 +84,11 @@ class OldPrograms(unittest.TestCase):
     def test_python_example_works_with_the_releases_package_and_todays(self) -> None:
         readme = (self.tree / "python/README.md").read_text()
         example = readme.split("```python\n")[1].split("```")[0]
-        (self.cluster.directory / "futures.py").write_text(example)
         (self.cluster.directory / "Makefile").write_text("test:\n")
-        for tree in (self.tree, ROOT):
+        without_maps = NO_MAPS.apply(example).replace("sum, squares", "sum, list(squares)")
+        for tree, program in ((self.tree, without_maps), (ROOT, example)):
             with self.subTest(package=tree.name):
+                (self.cluster.directory / "futures.py").write_text(program)
                 said = self.succeed(f"PYTHONPATH={tree}/python python3 -B futures.py")
                 self.assertEqual(said, "1024\n4999950000\n0\n14\n")
 

@@ -1,6 +1,6 @@
 """Runs the command lines of commands.txt on a cluster."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -29,13 +29,13 @@ class Step:
     observations: list[facts.Observation]
 
 
-def run(cluster: Cluster) -> Iterator[Step]:
-    """Runs the command lines in order."""
+def run(cluster: Cluster, edit: Callable[[str], str] = str) -> Iterator[Step]:
+    """Runs the command lines in order, as `edit` returns them."""
     fixed_ids = True
     for line in (HERE / "commands.txt").read_text().splitlines():
         fixed_ids = fixed_ids and line != _ARRAYS
         if line and not line.startswith("#"):
-            done = cluster.shell(PRELUDE + line)
+            done = cluster.shell(PRELUDE + edit(line))
             seen = facts.observe(line, done.returncode, done.stdout, done.stderr)
             kept = seen if fixed_ids else map(facts.without_id, seen)
             yield Step(line, done.stdout + done.stderr, list(kept))
