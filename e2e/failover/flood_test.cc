@@ -40,7 +40,7 @@ class HeldArray {
     });
   }
 
-  uint64_t id() const { return id_; }
+  uint64_t first_task() const { return id_ + 1; }
   void change_and_kill() const {
     xce_job_spec_t fields;
     xce_job_spec_init(&fields);
@@ -61,7 +61,7 @@ class HeldArray {
     constexpr size_t kIdsPerRequest = 250;
     std::vector<uint64_t> ids;
     for (uint32_t task = 0; task < tasks_; task += stride) {
-      ids.push_back(id_ + 1 + task);
+      ids.push_back(first_task() + task);
       if (ids.size() < kIdsPerRequest && task + stride < tasks_) continue;
       ASSERT_GE(request(ids), 0);
       ids.clear();
@@ -104,7 +104,8 @@ TEST_F(Flood, WithAnOpenEventStreamLeavesTheCircuitBreakerClosed) {
   ASSERT_TRUE(wait_until([&] { return status() == 200; }, kLimit));
 
   const EventStream hosts(http, "kind=host", cluster_->dir());
-  const EventStream last_task(http, absl::StrCat("id=", array.id() + kTasks - 1), cluster_->dir());
+  const EventStream last_task(http, absl::StrCat("id=", array.first_task() + kTasks - 1),
+                              cluster_->dir());
 
   // A host's event follows the flood. It is repeated, because a gap may replace it.
   std::atomic<bool> is_over{false};
@@ -187,7 +188,7 @@ TEST_P(TenthOfACpu, LosesNothingThroughAFloodAndAFailover) {
   ASSERT_NO_FATAL_FAILURE(submit_long_jobs(4));
   begin_load();
   const HeldArray array(client_.get(), cluster_->dir(), kTasks);
-  ledger_->acknowledged(array.id(), kTasks, "KILLED");
+  ledger_->acknowledged(array.first_task(), kTasks, "KILLED");
   {
     const Throttle throttle(slow_pids());
     change_long_jobs();
