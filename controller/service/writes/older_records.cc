@@ -85,4 +85,13 @@ void keep_newer_settings(const state::State& state, ClusterVersion release, Conf
   *change = std::get<ConfigChange>(wire::read_op(new_op.asReader()));
 }
 
+void keep_newer_settings(const state::State& state, ClusterVersion release,
+                         PolicyControl* control) {
+  if (control->remove || control->policy.kind != PolicyKind::kQos) return;
+  ConfigChange change;
+  change.put.qos = {control->policy.qos};
+  keep_newer_settings(state, release, &change);
+  control->policy.qos = std::move(change.put.qos.front());
+}
+
 }  // namespace xce::service

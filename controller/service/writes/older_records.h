@@ -11,6 +11,8 @@ namespace xce::service {
 
 // Gives the records of `change` the stored values of the settings that are newer than `release`.
 void keep_newer_settings(const state::State& state, ClusterVersion release, ConfigChange* change);
+// The same for one QOS. The flags of PolicyControl cover the settings up to 0.7.
+void keep_newer_settings(const state::State& state, ClusterVersion release, PolicyControl* control);
 
 }  // namespace xce::service
 

@@ -160,6 +160,8 @@ void WriteHandler::add(Request request) {
   }
   if (auto* change = std::get_if<ConfigChange>(&command.op))
     keep_newer_settings(*state_, request.release, change);
+  if (auto* control = std::get_if<PolicyControl>(&command.op))
+    keep_newer_settings(*state_, request.release, control);
   // A process that was given only XCE_JOB_ID and XCE_ATTEMPT, as over ssh, names no cluster.
   const bool is_from_this_cluster =
       request.origin_cluster_id == 0
