@@ -67,6 +67,7 @@ TaskRun tasks_of(const SubmitCommand& command, const JobSpec& spec, JobId job) {
   JobOptions container;
   copy_container(options, "", &container);
   container.rank_variables = options.rank_variables;
+  container.resource_limits = options.resource_limits;
   run.step.options = std::move(container);
   Step step;
   step.job = job;

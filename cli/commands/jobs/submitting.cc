@@ -126,7 +126,7 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
   if (options.has("--sheet")) RETURN_IF_ERROR(read_sheet(options, job));
   job->set_default_name(tail.words[0] == "-" ? "stdin" : tail.words[0]);
   ASSIGN_OR_RETURN(Inheritance own, own_inheritance());
-  if (inside_a_job) own = {own.directory, {}, own.umask, ""};  // the others are the job's
+  if (inside_a_job) own.environment.clear();  // a step has its job's
   RETURN_IF_ERROR(job->set_environment(options, own.environment));
   job->set_umask_and_limits(own);
   if (inside_a_job &&
