@@ -187,8 +187,9 @@ Result check_job_fits(const Tables& tables, const Queue& queue, const JobSpec& s
 bool asks_same_of_hosts(const JobSpec& a, const JobSpec& b) {
   const auto amounts = [](const JobSpec& spec) {
     const JobOptions& options = spec.options;
-    return std::tie(spec.cpus, spec.nodes, spec.memory_mb, options.tasks, options.memory_per_cpu_mb,
-                    options.features, options.wanted_hosts, options.refused_hosts);
+    return std::tie(spec.queue, spec.cpus, spec.nodes, spec.memory_mb, options.tasks,
+                    options.memory_per_cpu_mb, options.features, options.wanted_hosts,
+                    options.refused_hosts);
   };
   return amounts(a) == amounts(b) && std::equal(a.gres.begin(), a.gres.end(), b.gres.begin(),
                                                 b.gres.end(), [](const Gres& x, const Gres& y) {

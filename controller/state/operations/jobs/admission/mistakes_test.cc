@@ -68,6 +68,20 @@ TEST(Mistakes, AChangeAfterWhichTheJobFitsNoHostIsRefused) {
   EXPECT_EQ(c.run(alice(), change).status, 0);
 }
 
+TEST(Mistakes, AMoveToAQueueWhoseHostsCannotRunTheJobIsRefused) {
+  MistakeCluster c;
+  QueueControl plain;
+  plain.queue.name = "plain";
+  plain.queue.hosts = "n1";
+  ASSERT_EQ(c.run(root(), plain).message, "");
+  JobControl move{{c.run(alice(), job_with_resource("gpu", 1)).job}, JobAction::kModify};
+  move.modify_mask = bit_of(JobChange::queue);
+  move.modify.queue = "plain";
+  EXPECT_EQ(c.run(alice(), move).status, E_XCE_INVALID);
+  move.ids = {c.run(alice(), a_job()).job};
+  EXPECT_EQ(c.run(alice(), move).message, "");
+}
+
 TEST(Mistakes, AnExcludedHostMustExist) {
   MistakeCluster c;
   EXPECT_EQ(c.refusal_of(c.with([](JobOptions& o) { o.refused_hosts = "n1"; })), "");
