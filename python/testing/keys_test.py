@@ -224,6 +224,18 @@ class KeysTest(ClusterTest):
         self.assertEqual(self.script(source, SEED="1", OTHER="b"), first)
         self.assertIn("other values of OTHER", self.stderr)
 
+    def test_program_that_restarts_as_a_job_with_another_tmpdir_finds_its_jobs(self):
+        source = """
+            import xce
+            with xce.Executor(key="k") as executor:
+                print(executor.run(["sh", "-c", "test -d $TMPDIR"]).id)
+        """
+        first, second = (
+            self.script(source, TMPDIR=path, XCE_DEFAULT_OF_TMPDIR=path)
+            for path in (str(self.scratch), f"{self.scratch}/.")
+        )
+        self.assertEqual(second, first)
+
     def test_identical_calls_prefer_the_job_with_their_own_settings(self):
         def run(*counts):
             with self.executor(key="k") as executor:

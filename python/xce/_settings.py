@@ -16,6 +16,8 @@ from xce._inputs import DEPENDENCY_KINDS
 
 Command = Sequence[Union[str, "os.PathLike[str]"]]
 
+_DEFAULT_PREFIX = "XCE_DEFAULT_OF_"  # see submission/inheritance/default_variables.h
+
 # Settings that libxce reads as it does the options of `xce submit`, and the fields they replace.
 _SHORTHANDS = {
     "memory": ("memory_mb", "all_memory"),
@@ -136,6 +138,11 @@ def environment() -> dict[str, str]:
             env[name.decode()] = value.decode()
         except UnicodeDecodeError:
             _warn_left_out(name)
+    # The defaults of the job that this program runs in, such as TMPDIR, differ in each attempt.
+    for marker in [name for name in env if name.startswith(_DEFAULT_PREFIX)]:
+        value, variable = env.pop(marker), marker.removeprefix(_DEFAULT_PREFIX)
+        if env.get(variable) == value:
+            del env[variable]
     return env
 
 

@@ -18,6 +18,7 @@
 #include "model/codes/coded_status.h"
 #include "model/codes/mistakes.h"
 #include "model/text/variable_list.h"
+#include "submission/inheritance/default_variables.h"
 
 extern char** environ;  // POSIX
 
@@ -47,6 +48,8 @@ absl::StatusOr<Inheritance> own_inheritance() {
   }
   for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry)
     if (std::strchr(*entry, '=') != nullptr) own.environment.emplace_back(*entry);
+  // The worker does so too, but cannot tell a default from the same value in an option.
+  drop_inherited_defaults(&own.environment);
   own.umask = own_umask();
   own.limits = own_resource_limits();
   return own;

@@ -3,12 +3,14 @@
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
+#include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "model/codes/coded_status.h"
+#include "submission/inheritance/default_variables.h"
 
 namespace xce {
 namespace {
@@ -21,6 +23,20 @@ TEST(Inheritance, HasTheUmaskAndTheLimitsOfTheProcess) {
   EXPECT_EQ(own->umask, 027);
   EXPECT_NE(own->limits.find("STACK="), std::string::npos);
   EXPECT_EQ(own->directory, std::filesystem::current_path());
+}
+
+TEST(Inheritance, LetsAJobAskForTheDefaultThatItsSubmitterHas) {
+  setenv("THREADS", "1", 1);
+  setenv("XCE_DEFAULT_OF_THREADS", "1", 1);
+  const absl::StatusOr<Inheritance> own = own_inheritance();
+  unsetenv("THREADS");
+  unsetenv("XCE_DEFAULT_OF_THREADS");
+  ASSERT_TRUE(own.ok()) << own.status();
+  EXPECT_FALSE(has_variable(own->environment, "THREADS"));
+  std::vector<std::string> env = own->environment;
+  env.emplace_back("THREADS=1");
+  drop_inherited_defaults(&env);
+  EXPECT_TRUE(has_variable(env, "THREADS"));
 }
 
 TEST(Inheritance, FailsInADeletedDirectory) {

@@ -24,7 +24,7 @@
 #include "model/codes/devices.h"
 #include "model/codes/worker.h"
 #include "model/container/running_container.h"
-#include "worker/agent/default_variables.h"
+#include "submission/inheritance/default_variables.h"
 #include "worker/agent/gpu_cores.h"
 #include "worker/agent/job_tmp.h"
 #include "worker/agent/launch_probe.h"

@@ -1,11 +1,11 @@
-#include "worker/agent/default_variables.h"
+#include "submission/inheritance/default_variables.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 #include <vector>
 
-namespace xce::worker {
+namespace xce {
 namespace {
 
 std::vector<std::string> launched_with(std::vector<std::string> env, const std::string& threads) {
@@ -28,4 +28,4 @@ TEST(DefaultVariables, YieldToTheUsersValue) {
 }
 
 }  // namespace
-}  // namespace xce::worker
+}  // namespace xce

@@ -1,4 +1,4 @@
-#include "worker/agent/default_variables.h"
+#include "submission/inheritance/default_variables.h"
 
 #include <algorithm>
 #include <set>
@@ -6,7 +6,7 @@
 
 #include "absl/strings/match.h"
 
-namespace xce::worker {
+namespace xce {
 namespace {
 
 constexpr char kDefaultPrefix[] = "XCE_DEFAULT_OF_";
@@ -41,4 +41,4 @@ void set_default(const std::string& name, const std::string& value, std::vector<
   env->push_back(kDefaultPrefix + env->back());
 }
 
-}  // namespace xce::worker
+}  // namespace xce
