@@ -65,7 +65,8 @@ class PipelineTest(ClusterTest):
         executor = self.executor()
         items = executor.options(hold=True).map_futures(abs, [-1, -2, -3])
         one, total = executor.submit(str, items[0]), executor.submit(sum, items)
-        self.assertEqual(self.dependencies(total), [("afterok", items[0].id)])
+        array_id = self.client.job(items[0].id).array_id
+        self.assertEqual(self.dependencies(total), [("afterok", array_id)])
         self.client._connection.call("jobctrl", ids=[items[0].id], action="release")
         self.assertEqual((one.result(TIMEOUT_S), total.done()), ("1", False))
         self.cluster.xce("release", items[1].id, items[2].id)
@@ -76,9 +77,10 @@ class PipelineTest(ClusterTest):
         items = executor.options(hold=True).map_futures(abs, range(2000))
         self.cluster.xce("release", items[1].id)
         items[1].result(TIMEOUT_S)
-        self.assertEqual(self.dependencies(executor.submit(sum, items)), [("afterok", items[0].id)])
+        array_id = self.client.job(items[0].id).array_id
+        self.assertEqual(self.dependencies(executor.submit(sum, items)), [("afterok", array_id)])
         most = executor.submit(sum, items[500:])
-        self.assertEqual(self.dependencies(most), [("afterany", items[0].id)])
+        self.assertEqual(self.dependencies(most), [("afterany", array_id)])
         executor.shutdown(cancel_futures=True)
 
     def test_item_is_usable_although_another_call_fails_its_job(self):
