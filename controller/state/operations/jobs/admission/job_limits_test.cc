@@ -14,7 +14,7 @@ namespace {
 // gpu and small, which allows 1,000 MiB per CPU.
 class JobLimits : public testing::Test, protected Cluster {
  protected:
-  JobLimits() : Cluster(since(kVersion07)) {
+  explicit JobLimits(ClusterVersion version = since(kVersion07)) : Cluster(version) {
     ConfigChange change;
     change.put.qos = {Qos{"normal"}};
     change.put.associations = {{"physics"}, {"lab", "", "physics"}, {"lab", "alice"}};
@@ -135,7 +135,12 @@ TEST_F(JobLimits, AMovedJobGetsMoreCpusButARunningOneDoesNot) {
   EXPECT_EQ(run(root(), stricter).message.code(), "default_memory_over_maximum");
 }
 
-TEST_F(JobLimits, OnlyAllOfItsQueuesRelaxTheMemoryRulesOfAJob) {
+class MemoryRules : public JobLimits {
+ protected:
+  MemoryRules() : JobLimits(since(kVersion08)) {}
+};
+
+TEST_F(MemoryRules, OnlyAllOfItsQueuesRelaxTheMemoryRulesOfAJob) {
   QueueControl soft{QueueAction::kCreate};
   soft.queue.name = "soft";
   soft.queue.soft_memory = true;
