@@ -121,6 +121,7 @@ class LargeSiteMaker : Dice {
     policy.kind = PolicyKind::kQos;
     policy.qos.name = name;
     policy.qos.priority = priority;
+    policy.qos.for_everyone = true;
     return policy.qos;
   }
 

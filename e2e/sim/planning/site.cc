@@ -100,6 +100,7 @@ class SiteMaker : Dice {
       Qos& qos = policy.qos;
       qos.name = name;
       qos.priority = priority;
+      qos.for_everyone = true;
       if (qos.name == "urgent") qos.preempts = {"spot"};
       if (one_in(3)) qos.each_user = some_quota();
       if (one_in(3)) qos.each_account = some_quota();
