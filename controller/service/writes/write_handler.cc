@@ -149,10 +149,11 @@ void WriteHandler::add(Request request) {
   }
   if (auto* spec = std::get_if<JobSpec>(&command.op)) {
     set_owner(*request.who, spec);
-    // Clients and schedulers of the previous release take an array's ID for its first task's.
+    // Clients and schedulers of 0.7 take an array's ID for its first task's.
+    const OlderScheduler* const scheduler = connections_->oldest_scheduler();
     command.own_array_id = !spec->array.empty() && state_->version() >= state::kVersion08 &&
                            (request.release == 0 || request.release >= state::kVersion08) &&
-                           connections_->oldest_scheduler() == nullptr;
+                           (scheduler == nullptr || scheduler->release >= state::kVersion08);
   }
   if (request.filter) {
     command.filter_rejected = request.filter->rejected;
