@@ -217,7 +217,7 @@ TEST_F(LostHost, WhateverIsKilledNoTwoAttemptsRunAtOnce) {
                         << work() << "/beats.$XCE_JOB_ID; sleep 0.02; done'\ntrue\n";
   for (uint64_t id = 1; id <= kHosts; ++id) {
     const Finished submitted =
-        xce({"submit", "--requeue", "--exclusive", "--workdir", work(), "-o", "/dev/null", script});
+        xce({"submit", "--requeue", "--exclusive", "--grace", "1s", "--workdir", work(), "-o", "/dev/null", script});
     ASSERT_EQ(submitted.code, 0) << submitted.err;
   }
   std::map<std::string, uint64_t> job_of;  // by host
