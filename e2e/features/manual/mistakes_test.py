@@ -55,14 +55,11 @@ class MistakesTest(messages_test.ShellTest):
             self.assertIn("this one is 'lab'", self.sh(command, succeeds=False))
         self.assertEqual(self.json_of(f"job {job}")["state"], "HELD")
 
-    def test_scontrol_warns_of_mistakes_only_on_a_terminal(self) -> None:
-        job = self.submit("--hold -- true")
+    def test_scontrol_refuses_an_empty_list(self) -> None:
         self.sh("xce queue add shared")
         self.addCleanup(self.sh, "xce queue remove shared")
-        for change, warning in {}.items():
-            with self.subTest(change):
-                self.assertIn(warning, self.typed(f"scontrol update {change}"))
-                self.assertEqual(self.sh(f"scontrol update {change}"), "")
+        said = self.sh("scontrol update PartitionName=shared AllowGroups=", succeeds=False)
+        self.assertIn("AllowGroups", said)
         self.assertEqual(self.typed("scontrol update PartitionName=shared AllowGroups=all"), "")
 
     def test_a_kill_names_each_series_that_it_ends(self) -> None:

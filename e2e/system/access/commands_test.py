@@ -378,7 +378,9 @@ class RolesTest(unittest.TestCase):
         with self.cluster.controller_frozen():
             token = self.admin("xce login")
             self.refuses(self.admin, "xce login --name late --deadline 0.3", NO_PRIMARY)
-            self.refuses(self.admin, revoke, NO_PRIMARY, "run: xce token revoke --all --user nobody")
+            self.refuses(
+                self.admin, revoke, NO_PRIMARY, "run: xce token revoke --all --user nobody"
+            )
         self.await_status(token, HTTPStatus.OK)
 
 
