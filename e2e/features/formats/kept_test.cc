@@ -51,6 +51,19 @@ void uncount_steps(nlohmann::json& recorded) {
   }
 }
 
+// Since release 0.8, each dependency of an unfinished job counts against the limit on bytes.
+void count_dependencies(nlohmann::json& recorded) {
+  constexpr size_t kBytesEach = 256;
+  for (const nlohmann::json& job : recorded["jobs --all"]["jobs"]) {
+    if (!job["end_time"].is_null()) continue;
+    for (nlohmann::json& limits : recorded["limits *"]["limits"]) {
+      if (limits["user"] != job["user"] && limits["user"] != "*") continue;
+      nlohmann::json& used = limits["bytes"]["used"];
+      used = used.get<size_t>() + kBytesEach * job["dependencies"].size();
+    }
+  }
+}
+
 // The keys that release 0.8 has removed. Those of an array's summary repeated others.
 void erase_removed_keys(nlohmann::json& recorded) {
   if (recorded.is_object()) {
@@ -72,6 +85,7 @@ class Kept : public e2e::ClusterTest, public ::testing::WithParamInterface<std::
     ASSERT_EQ(unpacked.code, 0) << unpacked.err;
     before_ = nlohmann::json::parse(e2e::read_file(dir_ + "/answers.json"));
     if (GetParam() == "0.2" || GetParam() == "0.3") uncount_steps(before_);
+    count_dependencies(before_);
     erase_removed_keys(before_);
   }
   void TearDown() override {
@@ -158,6 +172,7 @@ TEST_P(KeptOfSupportedRelease, ClientsAreAnsweredAsBefore) {
   std::map<uint64_t, std::unique_ptr<service::testing::TestClient>> clients;
   std::set<int> operations;
   size_t answered = 0;
+  std::vector<std::string> newly_refused;
   for (const Message& message : load_messages(dir_ + "/conversation")) {
     auto& client = clients[message.connection];
     if (client == nullptr) client = std::make_unique<service::testing::TestClient>(port);
@@ -176,11 +191,20 @@ TEST_P(KeptOfSupportedRelease, ClientsAreAnsweredAsBefore) {
     // No daemon answers a query here, so its reply is the controller's timeout.
     const auto now = client->reply(before.reply().getSeq(), static_cast<int>(kLimit.count()));
     ASSERT_NE(now, nullptr) << "no answer to message " << answered;
+    ++answered;
+    if (before.reply().getStatus() == 0 && now->reply().getStatus() == E_XCE_INVALID) {
+      newly_refused.emplace_back(now->reply().getMessage().cStr());
+      continue;
+    }
     EXPECT_EQ(now->reply().getStatus(), before.reply().getStatus())
         << now->reply().getMessage().cStr();
     EXPECT_EQ(now->reply().getBody().which(), before.reply().getBody().which());
-    ++answered;
   }
+  // The changelog of 0.8 has a line for each.
+  const std::vector<std::string> refusals = {
+      "job 4[3] is PENDING, so it cannot be signalled until it starts",
+      "cannot exclude 'n1', because no host or pool has that name; see 'xce hosts'"};
+  EXPECT_EQ(newly_refused, refusals);
   EXPECT_GT(answered, 50u);
   // All but `tick` and `hostLost`, which are the primary's own.
   std::ifstream schema(absl::StrCat(kKept, "/", GetParam(), "/schema.txt"));
