@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 )
 
 const exclusiveJob = `{"command": ["sleep", "600"], "exclusive": true, "time_limit_s": 600}`
@@ -26,5 +27,9 @@ func clusterWithWaitingJob(t *testing.T) (c *cluster, running, waiting any) {
 	c = newCluster(t)
 	c.startScheduler("scheduler")
 	c.startWorker()
+	c.eventually(time.Minute, "the host has joined", func() bool {
+		status, _, _ := c.do("GET", "/api/v1/hosts/host1", "", "")
+		return status == 200
+	})
 	return c, c.submit(exclusiveJob), c.submit(exclusiveJob)
 }
