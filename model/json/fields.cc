@@ -119,6 +119,7 @@ JsonField json_field(const char* type, const char* member, bool is_int64) {
   if (const SettingType* const setting = setting_type_of(key)) {
     field.words += syntax_of(*setting).in_json;
     if (is_limit(*setting)) field.special |= kLimit;
+    if (*setting == SettingType::kSpendingLimit) field.special |= kNone;
   }
   if (is_int64 && !field.is(kDuration) && absl::EndsWith(field.name, "_ms")) {
     field.special |= kMoment;

@@ -81,6 +81,14 @@ TEST(PoolsJson, WhatWasReadIsUnderstoodAsTheSameDefinition) {
   }
 }
 
+// A request with a limit of 0 is refused, so a pool that has one could not be sent back.
+TEST(PoolsJson, NoSpendingLimitIsNull) {
+  Pool pool = gpu_pool();
+  pool.monthly_limit_micros = 2'500'000;
+  EXPECT_TRUE(shown(pool).at("daily_limit").is_null());
+  EXPECT_EQ(shown(pool).at("monthly_limit"), 2.5);
+}
+
 TEST(PoolsJson, TheDigestFollowsTheDefinitionButNotTheStatus) {
   const Json digest = shown(gpu_pool()).at("definition_digest");
   Pool pool = gpu_pool();
