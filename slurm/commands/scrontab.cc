@@ -79,11 +79,12 @@ absl::StatusOr<uint64_t> read_lasting_id(cli::Session& session) {
   return status.founder_id != 0 ? status.founder_id : status.cluster_id;
 }
 
-// Updates the caller's copy. The crontab works without it, so a failure is only a warning.
+// Updates the caller's copy. The crontab works without it, so a failure is only a warning, and
+// only on a terminal: programs without a home directory would get it with every listing.
 void keep_copy(cli::Session& session, const std::string& table) {
   const absl::StatusOr<uint64_t> cluster = read_lasting_id(session);
   const absl::Status saved = cluster.ok() ? save_crontab(*cluster, table) : cluster.status();
-  if (saved.ok()) return;
+  if (saved.ok() || ::isatty(STDERR_FILENO) != 1) return;
   cli::complain(absl::StrCat("Warning: cannot update your copy of the crontab: ", saved.message()));
 }
 
