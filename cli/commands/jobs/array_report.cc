@@ -41,7 +41,7 @@ absl::Status count_tasks(Session& session, JobId array, TaskCounts* counts) {
   last.descending = true;
   last.limit = 1;
   RETURN_IF_ERROR(session.all_jobs(last, [&](const Job& record) {
-    counts->all += record.id + record.tasks - array;
+    counts->all += record.id + record.tasks - record.first_task_id();
     return false;
   }));
   JobFilter others;

@@ -309,9 +309,9 @@ def a_long_array_is_unfinished_on_its_first_page(folder: pathlib.Path) -> None:
     array = int(submit(folder, "-H -a 0-599 --wrap true"))
     cases.sh(f"scancel {array}_[0-598:2]; scancel {array}_[1-299:2]", folder)
     jobs = ask("GET", f"{API}job/{array}")[1]["jobs"]
-    same([job["job_id"] for job in jobs[:2]], [array, array])
+    same([job["job_id"] for job in jobs[:2]], [array, array + 1])
     same([job["job_state"] for job in jobs[:2]], [["PENDING"], ["CANCELLED"]])
-    same(len({job["job_id"] for job in jobs[1:]}), len(jobs) - 1)
+    same(len({job["job_id"] for job in jobs}), len(jobs))
     cases.sh(f"scancel {array}", folder)
 
 
