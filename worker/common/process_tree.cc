@@ -183,7 +183,8 @@ TreeUsage usage_of(const std::vector<pid_t>& pids) {
     if (about.empty()) continue;
     const auto kb = [&about](const char* label) { return proc_field(about, label).value_or(0); };
     usage.memory_kb += kb("RssAnon:") + kb("RssShmem:");
-    usage.mapped_files_kb = std::max(usage.mapped_files_kb, kb("RssFile:"));
+    if (about.rfind("Name:\txce_step\n", 0) != 0)  // its files are not the tasks'
+      usage.mapped_files_kb = std::max(usage.mapped_files_kb, kb("RssFile:"));
     ++usage.processes;
   }
   return usage;
