@@ -240,7 +240,9 @@ TEST_F(StoreFilesTest, ReportsReadErrorsAndDamageWhereALevelsNextFileBegins) {
     db->GetLiveFilesMetaData(&files);
     ASSERT_GT(files.size(), 2U);
   }
-  const auto export_all = [this](Store* store) { return store->export_to(dir_ / "pack", 0, stop_); };
+  const auto export_all = [this](Store* store) {
+    return store->export_to(dir_ / "pack", 0, stop_);
+  };
   // With rows in memory, the iterator must merge.
   const auto write_and_export = [&](Store* store) {
     const absl::Status written = store->write({row(9000, ended_job(9000))}, 9000);

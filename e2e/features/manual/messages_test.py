@@ -224,7 +224,8 @@ class MessagesTest(ShellTest):
             (self.home / "lines.sh").write_text(script)
             # The cluster has none of the licenses.
             return self.sh(
-                "xce submit --dry-run --quiet --wait-for-hosts lines.sh 2>&1 | sed '/0 licences of/d'"
+                "xce submit --dry-run --quiet --wait-for-hosts lines.sh 2>&1"
+                " | sed '/0 licences of/d'"
             )
 
         for option in ("--gres", "--license"):

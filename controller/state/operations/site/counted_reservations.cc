@@ -140,8 +140,8 @@ bool changes_choice_of_hosts(const Reservation& old, const Reservation& wanted) 
       bit_of(ReservationChange::hosts) | bit_of(ReservationChange::cpus) |
       bit_of(ReservationChange::start_ms) | bit_of(ReservationChange::end_ms) |
       bit_of(ReservationChange::all_hosts) | bit_of(ReservationChange::repeat) |
-      bit_of(ReservationChange::time_zone) |
-      bit_of(ReservationChange::host_count) | bit_of(ReservationChange::hosts_from);
+      bit_of(ReservationChange::time_zone) | bit_of(ReservationChange::host_count) |
+      bit_of(ReservationChange::hosts_from);
   return (reservation_changes(old, wanted) & kChangesOfHosts) != 0;
 }
 
