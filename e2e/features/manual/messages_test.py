@@ -280,7 +280,7 @@ class MessagesTest(ShellTest):
             "account remove art --user ,": "--user: must not be empty",
             "limits set --user '' jobs=1": "--user: must not be empty",
             "account add art --user ' '": "only spaces",
-            "queue modify default --allow-users ' , '": "only spaces",
+            "queue modify default --allow-users ' , '": "--allow-users: must not be empty",
             "role remove administrator root": "root is always an administrator",
         }.items():
             with self.subTest(command):
