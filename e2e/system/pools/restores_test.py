@@ -410,7 +410,7 @@ class RestoreTest(DisasterCase):
     def test_a_job_is_lost_if_the_backup_lacks_its_running_step(self) -> None:
         step = "srun sh -c 'echo step >> steps; until [ -e over ]; do sleep 0.1; done'"
         script = f"until [ -e go ]; do sleep 0.1; done; {step} & {step} & wait"
-        job_id = self.cluster.sbatch(script, "--ntasks=1")
+        job_id = self.cluster.sbatch(script, "--ntasks=1", "--no-requeue")
         self.reach(job_id, "RUNNING")
         self.back_up()
         self.go()
