@@ -164,7 +164,8 @@ func TestEveryOperationAnswersAsItIsDescribed(t *testing.T) {
 			s.fake.err = &model.Error{Status: status, Code: "CODE", Message: "words"}
 			s.fake.access.err = s.fake.err
 			w := s.do(d.method, path, body)
-			require.GreaterOrEqual(t, w.Code, 400, "%s %s", d.method, path)
+			hasNoEstimates := d.op.OperationID == "list-estimates" && status == model.StatusNoEnt
+			require.Equal(t, !hasNoEstimates, w.Code >= 400, "%s %s: %d", d.method, path, w.Code)
 			s.conforms(d, w)
 		}
 	}
