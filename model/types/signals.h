@@ -29,6 +29,7 @@ inline uint32_t pack_signal(uint32_t signal, SignalTo to) {
 inline std::vector<NumberedSignal> pending_signals(const Job& job) {
   const std::vector<uint32_t>& packed = job.attempts->pending_signals;
   std::vector<NumberedSignal> signals;
+  signals.reserve(packed.size());
   auto number = static_cast<uint32_t>(job.signals - packed.size());
   for (const uint32_t item : packed)
     signals.push_back({++number, item & 0xff, static_cast<SignalTo>(item >> 8)});

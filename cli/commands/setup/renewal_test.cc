@@ -172,8 +172,9 @@ TEST_F(RenewalTest, ReportsAMismatchedPairElsewhereAndRenewsTheOthers) {
 TEST_F(RenewalTest, LeavesACertificateWithoutARoleAloneAndReportsEachDamagedOne) {
   ASSERT_EQ(join(), absl::OkStatus());
   const std::string dir = settings_.pki_dir;
-  for (const std::string extension : {".crt", ".key"})
-    std::filesystem::copy(ca_ + "/ca" + extension, dir + "/web" + extension);
+  for (const char* const extension : {".crt", ".key"})
+    std::filesystem::copy(absl::StrCat(ca_, "/ca", extension),
+                          absl::StrCat(dir, "/web", extension));
   EXPECT_EQ(renew_certificates(settings_, true), absl::StatusOr<int>(1));
   EXPECT_EQ(contents(dir + "/web.crt"), contents(ca_ + "/ca.crt"));
   for (const char* name : {"/a.crt", "/a.key", "/b.crt", "/b.key"})

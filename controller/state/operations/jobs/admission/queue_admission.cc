@@ -227,9 +227,8 @@ Result admit_sized(const Tables& tables, const Admission& admission, const Queue
   // The other routes may take many jobs at once, and searching the hosts for each is too slow.
   if (!is_new && route != Route::kModify) return {};
   const bool refuses_mistakes = tables.follows(rule::kRefusedMistakes);
-  const Result valid = is_new
-                           ? check_hosts(tables, spec, spec.options->must_fit && !refuses_mistakes)
-                           : check_changed_hosts(tables, *admission.before, spec);
+  Result valid = is_new ? check_hosts(tables, spec, spec.options->must_fit && !refuses_mistakes)
+                        : check_changed_hosts(tables, *admission.before, spec);
   if (valid.status != 0 || !refuses_mistakes) return valid;
   return check_against_hosts(tables, is_new ? nullptr : admission.before, spec);
 }

@@ -21,6 +21,7 @@ namespace {
 
 std::vector<std::string> hosts_that_failed(const std::vector<FailedLaunch>& failures) {
   std::vector<std::string> names;
+  names.reserve(failures.size());
   for (const FailedLaunch& failure : failures) names.push_back(failure.host);
   std::sort(names.begin(), names.end());
   return names;
