@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "controller/state/operations/jobs/admission/host_search.h"
 #include "controller/state/operations/jobs/admission/racks.h"
@@ -73,6 +74,23 @@ bool has_neighbors(const Tables& tables, const HostChoice& choice, const JobSpec
   return tables.work.is_spent() || !fit::choose_contiguous(hosts, need).empty();
 }
 
+// Whether any host has the job's features, even one that the job may not use.
+bool features_exist(const Tables& tables, const JobSpec& spec) {
+  JobOptions options;
+  options.features = spec.options->features;
+  JobSpec anywhere;
+  anywhere.options = std::move(options);
+  const absl::StatusOr<HostChoice> choice = HostChoice::of(anywhere, Queue());
+  if (!choice.ok()) return false;
+  HostSearch search(tables, *choice, anywhere);
+  bool found = false;
+  each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
+    found = search.allows(host);
+    return found ? Look::kDone : Look::kUnsuitable;
+  });
+  return found;
+}
+
 // Looks at hosts until enough of them could run it.
 Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
   if (Result r = check_wanted(tables, choice, spec); r.status) return r;
@@ -114,8 +132,11 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
     has_only_gaps = has_only_gaps || fits;
   }
   if (has_only_gaps) return refuse(code::kNoContiguousHosts());
-  if (allowed == 0 && !options.features.empty())
+  if (allowed == 0 && !options.features.empty()) {
+    if (tables.follows(rule::kRefusedMistakes) && features_exist(tables, spec))
+      return refuse(code::kResourcesUnavailable());
     return refuse(code::kFeaturesUnavailable(options.features));
+  }
   const bool by_size = (options.min_tmp_mb | options.min_sockets | options.min_cores |
                         options.min_threads) != 0;
   if (allowed < nodes && !by_size) return refuse(code::kTooFewEligibleHosts(nodes, allowed));
