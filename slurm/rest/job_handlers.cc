@@ -150,10 +150,11 @@ void move_last_tasks_first(std::vector<Job>* page) {
 absl::StatusOr<json::Content> get_jobs(Call& call) {
   ASSIGN_OR_RETURN(const JobSelection selection, recent_or_named_jobs(call, call.argument));
   ASSIGN_OR_RETURN(Facts facts, job_facts(call));
+  const bool is_first_page = call.cursor.after == 0;  // only one record may get an array's ID
   ASSIGN_OR_RETURN(std::vector<Job> jobs, next_job_page_with_heir(call, selection));
   RETURN_IF_ERROR(estimate_nodes(call.session(), &jobs));
   join_arrays(&jobs);
-  facts.array_heirs = find_array_heirs(jobs, selection.refs);
+  if (is_first_page) facts.array_heirs = find_array_heirs(jobs, selection.refs);
   order_named_array(selection.refs, facts, /*last_first=*/false, &jobs);
   ASSIGN_OR_RETURN(std::vector<JobRow> rows, read_job_rows(call.session(), jobs, facts));
   keep_named_rows(selection.refs, &rows);
@@ -177,10 +178,11 @@ absl::StatusOr<json::Content> get_job_states(Call& call) {
 absl::StatusOr<json::Content> get_accounted_jobs(Call& call) {
   ASSIGN_OR_RETURN(const AccountingQuery query, accounting_query(call));
   ASSIGN_OR_RETURN(Facts facts, job_facts(call));
+  const bool is_first_page = call.cursor.after == 0;
   ASSIGN_OR_RETURN(std::vector<Job> page, next_job_page_with_heir(call, query.selection));
   if (call.argument.empty()) move_last_tasks_first(&page);
   const std::vector<Job> jobs = accounted_attempts(query, page);
-  facts.array_heirs = find_array_heirs(jobs, query.refs);
+  if (is_first_page) facts.array_heirs = find_array_heirs(jobs, query.refs);
   std::vector<Job> records;
   if (query.steps) {
     ASSIGN_OR_RETURN(records, read_steps(call.session(), jobs, true));

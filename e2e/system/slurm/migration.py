@@ -58,11 +58,11 @@ def an_array_is_unfinished_until_its_last_task_ends(folder: pathlib.Path) -> Non
         # In the columns, each task has its own ID, and a row of pending tasks the array's.
         for options in (f"-j {array}", ""):
             listed = f"squeue -h -t all {options} -o '%F %A %K' | sed -n 's/^{array} //p' | sort -n"
-            rows = [f"{array} 3-4%1"] * (state == "PENDING") + [f"{first} 1", f"{first + 1} 2"]
-            expect(folder, listed, "\n".join(rows))
+            rows = {first: "1", first + 1: "2"}
+            rows[int(array) if state == "PENDING" else first + 2] = "3-4%1"
+            expect(folder, listed, "\n".join(f"{job} {rows[job]}" for job in sorted(rows)))
         listed = f"squeue -h -r -t all -j {array} -o %A | sort -n | xargs"
-        count = 4 if state == "PENDING" else 2
-        expect(folder, listed, " ".join(str(first + i) for i in range(count)))
+        expect(folder, listed, " ".join(str(first + i) for i in range(4)))
         accounted = f"sacct -nP -j {array} -o jobidraw,state | grep '^{array}|'"
         expect(folder, accounted, f"{array}|{state}")
         record = rf"\AJobId={array} .* JobState={state} "
