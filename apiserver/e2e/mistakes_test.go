@@ -24,6 +24,7 @@ func TestEachKindOfChangeNamesItsLikelyMistakes(t *testing.T) {
 		{"PUT", "accounts/lab", `{"quota": {"max_running": 0, "zero_limits": 1}}`, ""},
 		{"PUT", "accounts/lab/users/nousr", `{"queues": ["q"]}`, "has no user 'nousr'"},
 		{"DELETE", "accounts/lab/users/nousr", "", ""},
+		{"PUT", "accounts/lab/users/root", `{"queue_limits": [{"queue": "q", "quota": {"max_gpus": 1}}]}`, ""},
 		{"DELETE", "accounts/lab/users/root", "", ""},
 		{"POST", "reservations", `{"name": "r", "users": ["nousr"], ` + window + `}`, "has no user 'nousr'"},
 		{"PATCH", "limits?user=nousr", `{"jobs": 1}`, "has no user 'nousr'"},
