@@ -19,7 +19,7 @@ absl::StatusOr<int> run_on_free_cpus(cli::Session& session, SrunPart part, cli::
   part.tasks.end_all_on_failure = tasks.end_all_on_failure;
   part.tasks.wait_s = tasks.wait_s;
   while (true) {
-    const absl::StatusOr<int> result = cli::run_tasks(session, tasks, each);
+    absl::StatusOr<int> result = cli::run_tasks(session, tasks, each);
     const CodedText refusal = coded_text_of(result.status());
     if (!refusal.is(code::kStepCannotStartNow) || refusal.arguments().size() < 2) return result;
     const auto free_cpus = stream::parse_counts(refusal.arguments()[1]);
