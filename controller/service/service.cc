@@ -16,6 +16,7 @@
 #include "controller/service/access/rights.h"
 #include "controller/service/time/state_time.h"
 #include "controller/service/writes/cluster_identity.h"
+#include "model/codes/data_loss.h"
 #include "model/codes/restores.h"
 #include "model/codes/service.h"
 #include "model/wire/codec.h"
@@ -158,6 +159,7 @@ void Service::joined(ConnId conn) {
 void Service::join_refused(ConnId conn, const CodedText& why) {
   const ConnectionInfo* const connection = connections_.find(conn);
   if (connection == nullptr || connection->who->role != Role::kWorker) return;
+  if (why.is(code::kOldLeaseNotExpired)) hosts_.on_lost_data(connection->who->name, time_.now_ms());
   alarms_.raise(refused_worker_key(conn), code::kWorkerIsRefused(connection->who->name, why.text()),
                 "fix that cause, and the worker joins automatically");
 }

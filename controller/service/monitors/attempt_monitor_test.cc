@@ -229,6 +229,15 @@ TEST_F(AttemptTimers, LeasesAreKeptWhileNoHostAnswers) {
   EXPECT_EQ(gone(), std::vector<std::string>{"n1"});
 }
 
+TEST_F(AttemptTimers, ALeaseIsNotKeptForAHostThatHasLostItsData) {
+  start(/*requeue=*/true);
+  silence_first(20);
+  pass(60'000);
+  liveness.lost_data("n1", now_ms);
+  EXPECT_EQ(liveness.gone(c.state.hosts(), now_ms, monitor.isolated_ms()),
+            std::vector<std::string>{"n1"});
+}
+
 TEST_F(AttemptTimers, HostsThatDiedEarlierAreNotPartOfAMassSilence) {
   options.host_timeout_ms = 30'000;
   for (int i = 5; i <= 20; ++i) silent.insert("n" + std::to_string(i));

@@ -54,6 +54,8 @@ class HostMonitor {
   // A worker does not join because it has seen a newer state. Its host becomes unreachable, but is
   // alive, so outdated controllers must neither fence it nor restart its jobs.
   void on_refused(const std::string& host, uint64_t now_ms);
+  // A worker with a new data directory was refused until the host's leases have expired.
+  void on_lost_data(const std::string& host, uint64_t now_ms) { liveness_.lost_data(host, now_ms); }
   // Whether the host counts as reachable only because an earlier primary has seen it.
   bool has_yet_to_join(const std::string& host) const;
   // The primary is serving a request of a worker.

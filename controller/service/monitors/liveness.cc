@@ -9,6 +9,7 @@ void Liveness::restart(uint64_t now_ms) {
   heard_ms_.clear();
   named_ms_.clear();
   refused_ms_.clear();
+  lost_data_ms_.clear();
   gone_ms_.clear();
 }
 
@@ -27,8 +28,10 @@ std::vector<std::string> Liveness::gone(const std::map<std::string, Host>& hosts
   std::vector<std::string> out;
   for (const auto& [name, host] : hosts) {
     const uint64_t silence_ms = uint64_t{host.lease_ms} + host.lease_ms / 10 + kFenceMs;
-    if (host.state != HostState::kUnreachable || host.lease_ms == 0 ||
-        now_ms - std::max(last_heard(name), not_before_ms) < silence_ms)
+    if (host.state != HostState::kUnreachable || host.lease_ms == 0) continue;
+    const auto loss = lost_data_ms_.find(name);
+    const bool has_lost_data = loss != lost_data_ms_.end() && loss->second >= last_heartbeat(name);
+    if (now_ms - std::max(last_heard(name), has_lost_data ? 0 : not_before_ms) < silence_ms)
       continue;
     uint64_t& named = gone_ms_[name];
     if (named > last_heard(name) && now_ms - named < grace_ms_) continue;

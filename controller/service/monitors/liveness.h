@@ -33,6 +33,8 @@ class Liveness {
   void heard(std::string_view host, uint64_t now_ms);
   // Its worker is running, but does not join. The host is lost, but never gone.
   void refused(const std::string& host, uint64_t now_ms) { refused_ms_[host] = now_ms; }
+  // A worker with a new data directory can join only once the host is gone.
+  void lost_data(const std::string& host, uint64_t now_ms) { lost_data_ms_[host] = now_ms; }
   // Hosts to give up: up or drained, silent for the grace time, and not named in the last grace
   // time. When the previous call is long ago, this process was stopped and heard nobody: then
   // everything counts anew.
@@ -44,7 +46,8 @@ class Liveness {
   //
   // No lease outlasts this: it counts from before a hello was sent, and a hello is answered after a
   // barrier only, so each that an earlier primary gave began before this one's own beginning.
-  // Silence before `not_before_ms` does not count.
+  // Silence before `not_before_ms` does not count, unless the host has since lost its data, so that
+  // its jobs cannot continue anyway.
   std::vector<std::string> gone(const std::map<std::string, Host>& hosts, uint64_t now_ms,
                                 uint64_t not_before_ms = 0);
 
@@ -67,7 +70,7 @@ class Liveness {
   uint64_t looked_ms_ = 0;
   uint64_t arriving_until_ms_ = 0;  // shortly after a host was last heard for the first time
   absl::btree_map<std::string, uint64_t, std::less<>> heard_ms_;
-  std::map<std::string, uint64_t, std::less<>> named_ms_, refused_ms_;
+  std::map<std::string, uint64_t, std::less<>> named_ms_, refused_ms_, lost_data_ms_;
   std::map<std::string, uint64_t, std::less<>> gone_ms_;  // when gone() last named them
 };
 

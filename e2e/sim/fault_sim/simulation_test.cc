@@ -256,6 +256,10 @@ TEST_F(SimulationTest, ARetryPreemptsInsteadOfReturningToAHostOnWhichItFailed) {
   EXPECT_EQ(simulate_pools(20270108004404).wrong, "");
 }
 
+TEST_F(SimulationTest, WorkersRejoinAfterAllHaveLostTheirDataDirectories) {
+  EXPECT_EQ(simulate_disasters(115).wrong, "");
+}
+
 void expect_the_same_run(uint64_t seed) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,
