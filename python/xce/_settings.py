@@ -140,8 +140,8 @@ def environment() -> dict[str, str]:
             _warn_left_out(name)
     # The defaults of the job that this program runs in, such as TMPDIR, differ in each attempt.
     for marker in [name for name in env if name.startswith(_DEFAULT_PREFIX)]:
-        value, variable = env.pop(marker), marker.removeprefix(_DEFAULT_PREFIX)
-        if env.get(variable) == value:
+        default, variable = env.pop(marker), marker.removeprefix(_DEFAULT_PREFIX)
+        if env.get(variable) == default:
             del env[variable]
     return env
 
