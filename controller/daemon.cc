@@ -9,6 +9,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/check.h"
+#include "common/base/new_file.h"
+#include "common/base/version.h"
 #include "controller/clock_anchor.h"
 #include "controller/consensus/recovery.h"
 #include "controller/consensus/snapshots/snapshot_file.h"
@@ -19,9 +22,6 @@
 #include "controller/saved_state/saved_check.h"
 #include "controller/saved_state/state_codec.h"
 #include "controller/service/admin/describe_entry.h"
-#include "common/base/check.h"
-#include "common/base/new_file.h"
-#include "common/base/version.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

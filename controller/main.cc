@@ -172,14 +172,16 @@ int main(int argc, char** argv) {
                  "Keep only this many finished jobs in the history, those with the highest IDs; "
                  "0: keep all")
       ->capture_default_str();
-  app.add_option("--history-max-mb", flags.history_max_mb,
-                 "Approximate disk limit for the job history, in MiB. When the history is full, "
-                 "the user who takes up the most space loses old scripts, and then old job records; "
-                 "0: only the free disk space limits it")
+  app.add_option(
+         "--history-max-mb", flags.history_max_mb,
+         "Approximate disk limit for the job history, in MiB. When the history is full, "
+         "the user who takes up the most space loses old scripts, and then old job records; "
+         "0: only the free disk space limits it")
       ->capture_default_str();
-  app.add_option("--history-environments", flags.history_environments,
-                 "What happens to a job's environment when the job is archived: 'drop' or 'keep'. "
-                 "'purge' is like 'drop', and also deletes the stored ones when the controller starts")
+  app.add_option(
+         "--history-environments", flags.history_environments,
+         "What happens to a job's environment when the job is archived: 'drop' or 'keep'. "
+         "'purge' is like 'drop', and also deletes the stored ones when the controller starts")
       ->capture_default_str();
   app.add_option("--metrics-listen", flags.metrics_listen,
                  "host:port for /metrics (Prometheus), /livez, /readyz and /leader over HTTP; port "

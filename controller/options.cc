@@ -12,10 +12,10 @@
 #include "absl/status/status.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "common/base/status_macros.h"
-#include "controller/fence_program.h"
 #include "common/base/host_port.h"
 #include "common/base/loopback.h"
+#include "common/base/status_macros.h"
+#include "controller/fence_program.h"
 #include "xce/cluster.h"
 #include "xce/config.h"
 

@@ -12,9 +12,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "frontend/session/terminal.h"
 #include "common/base/argv.h"
 #include "common/base/status_macros.h"
+#include "frontend/session/terminal.h"
 #include "libxce/client/operations.h"
 #include "model/codes/access.h"
 #include "model/codes/coded_status.h"

@@ -34,7 +34,6 @@
 #include "common/net/own_address.h"
 #include "worker/agent/connector.h"
 #include "worker/agent/former_jobs.h"
-#include "worker/gpu/gpu_inventory.h"
 #include "worker/agent/identity.h"
 #include "worker/agent/load_meter.h"
 #include "worker/agent/outbox.h"
@@ -45,12 +44,13 @@
 #include "worker/agent/supervisor.h"
 #include "worker/agent/unsupported_shepherds.h"
 #include "worker/agent/users.h"
+#include "worker/common/process_tree.h"
+#include "worker/container/container_watch.h"
+#include "worker/gpu/gpu_inventory.h"
 #include "worker/gpu/xid_log.h"
 #include "worker/isolation.h"
 #include "worker/options.h"
 #include "worker/pool_link.h"
-#include "worker/container/container_watch.h"
-#include "worker/common/process_tree.h"
 #include "worker/ssh/ssh_logins.h"
 
 namespace xce::worker {
@@ -173,9 +173,8 @@ bool choose_users(const Options& options, JobSettings* settings) {
         "On a machine that nobody else uses, --jobs-as-root overrides this check");
     return false;
   } else if (tls) {
-    const auto own = call_within(std::chrono::seconds(kNameServicesS), [] {
-      return look_up_user(geteuid(), getegid());
-    });
+    const auto own = call_within(std::chrono::seconds(kNameServicesS),
+                                 [] { return look_up_user(geteuid(), getegid()); });
     const bool has_name = own && own->ok() && !(*own)->name.empty();
     settings->only_user = has_name ? (*own)->name : absl::StrCat(geteuid());  // as in libxce
     spdlog::info("running without root: this host gets only the jobs of {}", settings->only_user);

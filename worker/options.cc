@@ -143,8 +143,9 @@ ParsedOptions parse_options(int argc, char** argv) {
       "generic resources to offer, for example gpu:2,disk:10 or gpu:h100:2. GPUs are detected "
       "automatically unless you list them here; use gpu:0 to offer none");
   std::string gpu_devices;
-  app.add_option("--gpu-devices", gpu_devices,
-                 "offer only the GPUs with these device files, for example /dev/nvidia[1-3]; default: all")
+  app.add_option(
+         "--gpu-devices", gpu_devices,
+         "offer only the GPUs with these device files, for example /dev/nvidia[1-3]; default: all")
       ->check([](const std::string& given) {
         return std::string(HostNames::parse(given).status().message());
       });

@@ -7,9 +7,9 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/text/labels.h"
 #include "common/base/host_port.h"
 #include "common/base/status_macros.h"
+#include "frontend/text/labels.h"
 #include "libxce/client/operations.h"
 #include "model/json/json.h"
 #include "model/text/parse.h"

@@ -19,11 +19,11 @@
 #include <string>
 #include <vector>
 
+#include "common/base/unique_fd.h"
+#include "common/net/exchange.h"
 #include "controller/client_port/descriptors.h"
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
-#include "common/base/unique_fd.h"
-#include "common/net/exchange.h"
 #include "model/tls/pki.h"
 #include "model/tls/testing/raw_tls_client.h"
 #include "xce/errnox.h"

@@ -78,7 +78,8 @@ struct ShareKey {
 
   static ShareKey of(std::string_view key) {
     const size_t zero = key.find('\0');
-    const std::string_view rest = key.substr(zero == std::string_view::npos ? key.size() : zero + 1);
+    const std::string_view rest =
+        key.substr(zero == std::string_view::npos ? key.size() : zero + 1);
     if (rest.size() == sizeof(JobId)) return {kRow, id_of(rest.data())};
     if (rest.size() == sizeof(JobId) + sizeof(BodyHash)) return {kBody, id_of(rest.data())};
     return {};

@@ -19,14 +19,14 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
 #include "controller/history/environments.h"
 #include "controller/history/keys.h"
 #include "controller/history/read_guard.h"
 #include "controller/history/release_0_1.h"
-#include "common/base/status_macros.h"
 #include "model/types/array_spec.h"
-#include "model/types/size.h"
 #include "model/types/packed_step.h"
+#include "model/types/size.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::history {
@@ -471,7 +471,8 @@ absl::StatusOr<bool> Store::drop_beyond(uint64_t limit) {
 
 absl::StatusOr<uint64_t> Store::drop_bodies(Share* share, uint64_t wanted,
                                             rocksdb::WriteBatch* batch) {
-  std::string& first = first_bodies_.try_emplace(share->user, share_key(share->user, 0)).first->second;
+  std::string& first =
+      first_bodies_.try_emplace(share->user, share_key(share->user, 0)).first->second;
   const std::string behind = share_key(share->user, kNoId);
   const std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(scanning()));
   uint64_t dropped = 0;
@@ -741,7 +742,9 @@ absl::Status Store::export_to(const std::string& path, Index after,
     else if (!got.ok())
       status = failed("read", got);
   }
-  if (const rocksdb::Status blocks = status.ok() ? check_first_blocks(db_.get()) : rocksdb::Status(); !blocks.ok())
+  if (const rocksdb::Status blocks =
+          status.ok() ? check_first_blocks(db_.get()) : rocksdb::Status();
+      !blocks.ok())
     status = failed("read", blocks);
   if (status.ok()) status = check_reads();
   if (status.ok()) status = checked(writer.Put(kWrittenKey, written));

@@ -101,7 +101,7 @@ class Store {
   absl::Status drop_beyond_max_jobs();
   absl::Status drop_beyond_max_bytes();
   absl::StatusOr<bool> drop_beyond(uint64_t limit);  // one pass; true: it has dropped bodies
-  absl::Status measure();  // sets bytes_
+  absl::Status measure();                            // sets bytes_
 
   struct Share {  // what one user has
     std::string user;

@@ -41,7 +41,8 @@ TEST(RestoreOptions, NumbersGoOnBeyondWhatTheOldClusterUsed) {
   const JobId job = c.run(alice(), a_job()).job;
   c.join_scheduler("s", 1);
   const auto state = restored_from(c, false);
-  EXPECT_EQ(state->job(job)->attempt + kRestoreAttempts * state->job(job)->restores, kRestoreAttempts);
+  EXPECT_EQ(state->job(job)->attempt + kRestoreAttempts * state->job(job)->restores,
+            kRestoreAttempts);
   EXPECT_GE(state->scheduler().epoch, kRestoreEpochs);
   EXPECT_GE(state->applied(), kRestoreIndexes);
   EXPECT_GE(state->job(job)->modify_index, kRestoreIndexes);

@@ -174,7 +174,7 @@ class State {
   const Lineage& lineage() const;
   Meanings meanings() const;  // for programs of 0.7; no value is unset
   const std::string& slurm_release() const;  // empty if it is not set
-  const std::string& cluster_name() const;  // empty if it is not set
+  const std::string& cluster_name() const;   // empty if it is not set
 
   // The cluster's time, since the epoch: that of the newest entry. Where that would go back by no
   // more than kMaxStandstillMs, it stands still: clocks differ a little. By more, it was wrong.

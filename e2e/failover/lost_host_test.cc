@@ -216,8 +216,8 @@ TEST_F(LostHost, WhateverIsKilledNoTwoAttemptsRunAtOnce) {
   std::ofstream(script) << "#!/bin/sh\nsh -c 'trap \"\" TERM; while :; do echo $XCE_ATTEMPT >> "
                         << work() << "/beats.$XCE_JOB_ID; sleep 0.02; done'\ntrue\n";
   for (uint64_t id = 1; id <= kHosts; ++id) {
-    const Finished submitted =
-        xce({"submit", "--requeue", "--exclusive", "--grace", "1s", "--workdir", work(), "-o", "/dev/null", script});
+    const Finished submitted = xce({"submit", "--requeue", "--exclusive", "--grace", "1s",
+                                    "--workdir", work(), "-o", "/dev/null", script});
     ASSERT_EQ(submitted.code, 0) << submitted.err;
   }
   std::map<std::string, uint64_t> job_of;  // by host

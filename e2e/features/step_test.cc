@@ -181,13 +181,14 @@ TEST_F(Step, StepsAndTasksGetTheUlimitsOfTheirCaller) {
   ASSERT_NO_FATAL_FAILURE(start_with_job(1));
   int stack_kb = 4000;
   for (const char* const options : {"--job 1", "--job 1 --tasks 1", "--tasks 1"}) {
-    const std::string script = absl::StrCat("ulimit -Ss ", ++stack_kb, "; exec \"$0\" run --quiet ", options,
-                                            " -- sh -c 'echo stack $(ulimit -s)'");
+    const std::string script = absl::StrCat("ulimit -Ss ", ++stack_kb, "; exec \"$0\" run --quiet ",
+                                            options, " -- sh -c 'echo stack $(ulimit -s)'");
     ASSERT_TRUE(
         run_.start({"/bin/sh", "-c", script, find_program("cli/xce")}, said_file(), environment())
             .ok());
     EXPECT_EQ(run_.wait(kLimit), 0) << said();
-    EXPECT_TRUE(absl::EndsWith(said(), absl::StrCat("stack ", stack_kb, "\n"))) << options << ": " << said();
+    EXPECT_TRUE(absl::EndsWith(said(), absl::StrCat("stack ", stack_kb, "\n")))
+        << options << ": " << said();
   }
 }
 

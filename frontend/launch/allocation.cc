@@ -108,12 +108,12 @@ absl::StatusOr<std::unique_ptr<Allocation>> Allocation::get(
       job = std::move(now);
       if (job.state == JobState::kFailed && job.why == Why::kExitCode &&
           !holder->hub->ever_connected(0))
-        return absl::AbortedError(absl::StrCat("job ", job.id, " has ended: its host ",
-                                               holder->hub->unreached_text()));
+        return absl::AbortedError(
+            absl::StrCat("job ", job.id, " has ended: its host ", holder->hub->unreached_text()));
       if (is_ended(job.state))
-        return absl::AbortedError(absl::StrCat(
-            "job ", job.id, " ended before its allocation could be used: ",
-            job.reason.empty() ? std::string(name_of(job.state)) : job.reason.text()));
+        return absl::AbortedError(
+            absl::StrCat("job ", job.id, " ended before its allocation could be used: ",
+                         job.reason.empty() ? std::string(name_of(job.state)) : job.reason.text()));
       if (changed && is_waiting(job.state) && waits) waits(job);
     }
   }

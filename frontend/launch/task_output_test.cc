@@ -47,7 +47,8 @@ TEST(TaskOutput, EachTaskHasItsFileAndOldOnesAreEmptied) {
 
 TEST(TaskOutput, ALabelledLineIsWholeAtTheEndOfItsTask) {
   const std::string path = testing::TempDir() + "/labelled";
-  TaskOutput output(11, stream::LineMode::kLabeled, false, [&](uint32_t, uint32_t) { return path; });
+  TaskOutput output(11, stream::LineMode::kLabeled, false,
+                    [&](uint32_t, uint32_t) { return path; });
   output.take(3, 1, "no ");
   output.take(10, 1, "line\n");
   output.take(3, 1, "end");
@@ -83,7 +84,8 @@ TEST(TaskOutput, TwoStreamsInOnePipeKeepTheirLinesWhole) {
 }
 
 TEST(TaskOutput, AFileThatCannotBeMadeIsTold) {
-  TaskOutput output(1, stream::LineMode::kWhole, false, [](uint32_t, uint32_t) { return "/nowhere/out"; });
+  TaskOutput output(1, stream::LineMode::kWhole, false,
+                    [](uint32_t, uint32_t) { return "/nowhere/out"; });
   output.take(0, 1, "x");
   EXPECT_EQ(output.status().message(), "cannot write /nowhere/out: No such file or directory");
 }

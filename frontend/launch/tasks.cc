@@ -18,7 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "model/stream/stop_mark.h"
+#include "common/base/status_macros.h"
 #include "frontend/launch/step_limits.h"
 #include "frontend/launch/task_hub.h"
 #include "frontend/launch/task_layout.h"
@@ -29,7 +29,6 @@
 #include "frontend/session/exit_code.h"
 #include "frontend/session/settings.h"
 #include "frontend/session/terminal.h"
-#include "common/base/status_macros.h"
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/service.h"
@@ -38,6 +37,7 @@
 #include "model/stream/layout.h"
 #include "model/stream/lines.h"
 #include "model/stream/mpi_watch.h"
+#include "model/stream/stop_mark.h"
 
 namespace xce::cli {
 namespace {
@@ -191,7 +191,7 @@ class TaskRunner {
   size_t gathered_ = 0, whole_parts_ = 0;
   stream::GroupCollector groups_;
   stream::MpiWatch mpi_;
-  bool stopping_ = false;  // stop_all() was called
+  bool stopping_ = false;   // stop_all() was called
   bool is_marked_ = false;  // a shepherd is stopping its tasks, and so are the others
 };
 
@@ -352,7 +352,8 @@ absl::Status TaskRunner::open_files(const Job& job) {
     all['N'] = hosts_[host].name;
     return file_name(pattern, all);
   };
-  output_ = std::make_unique<TaskOutput>(layout_->tasks(), line_mode_of(run_), run_.append, path_of);
+  output_ =
+      std::make_unique<TaskOutput>(layout_->tasks(), line_mode_of(run_), run_.append, path_of);
   for (uint32_t rank = 0; has_files && rank < layout_->tasks(); ++rank) {
     for (const uint32_t stream : {1u, 2u}) {
       const auto dir = std::filesystem::path(path_of(rank, stream)).parent_path();
@@ -530,7 +531,8 @@ void TaskRunner::ended(uint32_t rank, int code, uint32_t signal, const std::stri
   output_->ended(rank);
   code_ = std::max(code_, code);
   if (!absl::IsUnavailable(status_)) untold_.push_back({rank, host.name, code, signal, words});
-  if ((code != 0 && run_.end_all_on_failure && !is_marked_) || (!words.empty() && !run_.keep_on_host_loss))
+  if ((code != 0 && run_.end_all_on_failure && !is_marked_) ||
+      (!words.empty() && !run_.keep_on_host_loss))
     end_all();
 }
 

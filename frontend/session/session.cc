@@ -14,18 +14,17 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/time.h"
 #include "absl/strings/str_split.h"
+#include "absl/time/time.h"
+#include "common/base/detached.h"
+#include "common/base/host_port.h"
+#include "common/base/status_macros.h"
+#include "common/base/trail.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/exit_code.h"
 #include "frontend/session/own_script.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
-#include "frontend/text/labels.h"
-#include "common/base/detached.h"
-#include "common/base/host_port.h"
-#include "common/base/status_macros.h"
-#include "common/base/trail.h"
 #include "libxce/client/crowding.h"
 #include "libxce/client/settings.h"
 #include "model/codes/code.h"
@@ -290,9 +289,10 @@ absl::Status Session::follow_all_jobs(JobFilter filter, long long until_steady_m
 
 void Session::warn_of_deletions(const client::JobPage& page) {
   if (page.deleted_until_ms == 0 || borrowed_ || std::exchange(warned_of_deletions_, true)) return;
-  complain(absl::StrCat("the list may be incomplete: the history has deleted jobs that ended up to ",
-                        absl::FormatTime("%Y-%m-%d %H:%M:%S", absl::FromUnixMillis(page.deleted_until_ms),
-                                         absl::LocalTimeZone())));
+  complain(absl::StrCat(
+      "the list may be incomplete: the history has deleted jobs that ended up to ",
+      absl::FormatTime("%Y-%m-%d %H:%M:%S", absl::FromUnixMillis(page.deleted_until_ms),
+                       absl::LocalTimeZone())));
 }
 
 absl::Status Session::pages(ReadPage read_page, JobFilter filter,
@@ -468,7 +468,7 @@ absl::StatusOr<std::vector<Resolved>> resolve(Session& session, const std::vecto
     const absl::Status status = session.all_jobs(filter, [&](const Job& job) {
       known[job.id] = resolved(job, job.id);
       if (job.own_array_id && job.answers_for(job.array_id))
- known[job.array_id] = resolved(job, job.array_id);
+        known[job.array_id] = resolved(job, job.array_id);
       return true;
     });
     if (!status.ok()) return status;

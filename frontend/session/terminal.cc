@@ -12,8 +12,8 @@
 #include <cstring>
 #include <string>
 
-#include "frontend/session/exit_code.h"
 #include "common/base/standard_files.h"
+#include "frontend/session/exit_code.h"
 #include "model/text/words.h"
 
 namespace xce::cli {

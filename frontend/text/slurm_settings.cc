@@ -96,8 +96,8 @@ absl::Status read_by_type(const RecordSetting& setting, Text value);
 
 // `settings` are those of the record in `to`.
 template <typename T, typename Keys>
-absl::Status take(const Keys& own_keys, const RecordSettings& settings,
-                  const Setting& setting, T* to, uint64_t* mask) {
+absl::Status take(const Keys& own_keys, const RecordSettings& settings, const Setting& setting,
+                  T* to, uint64_t* mask) {
   static const auto* const rows = [&settings] {  // the table is the same for every record
     auto* const by_key = new std::map<std::string, size_t>;
     for (size_t i = 0; i < settings.size(); ++i)

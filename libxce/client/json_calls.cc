@@ -36,9 +36,9 @@
 #include "model/json/array_description.h"
 #include "model/json/json.h"
 #include "model/json/pools.h"
+#include "model/wire/redaction.h"
 #include "submission/inheritance/inheritance.h"
 #include "submission/native/options.h"
-#include "model/wire/redaction.h"
 
 namespace xce::client {
 namespace {

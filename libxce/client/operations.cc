@@ -123,7 +123,8 @@ int submit_job(xcecli_ctx_t ctx, const JobSpec& spec, Result* result) {
 int take_page(Reply reply, JobPage* out) {
   if (!reply.getBody().isJobs()) return kWrongAnswer;
   const auto page = reply.getBody().getJobs();
-  JobPage taken{reply.getIndex(), page.getNextAfterId(), page.getTotal(), {}, page.getDeletedUntilMs()};
+  JobPage taken{
+      reply.getIndex(), page.getNextAfterId(), page.getTotal(), {}, page.getDeletedUntilMs()};
   taken.jobs.reserve(wire::bounded(page.getJobs(), wire::kMostItems<Job>, "jobs"));
   for (const auto job : page.getJobs()) taken.jobs.push_back(wire::read_job(job));
   for (Job& job : taken.jobs) add_codes(&job);

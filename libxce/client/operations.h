@@ -63,7 +63,7 @@ int cluster_conf(xcecli_ctx_t ctx, ClusterConf* out);
 int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out);
 // The cluster's setting as of the last hello, such as "24.11", or "". It costs no request.
 std::string slurm_release(xcecli_ctx_t ctx);
-std::string cluster_name(xcecli_ctx_t ctx);  // in the same way
+std::string cluster_name(xcecli_ctx_t ctx);                                    // in the same way
 int output(xcecli_ctx_t ctx, const OutputRequest& request, OutputChunk* out);  // of a job
 // A piece of a backup; id 0 begins one. -E_XCE_STALE: the primary has changed, begin anew.
 int backup(xcecli_ctx_t ctx, const BackupPosition& from, BackupPart* out);

@@ -100,8 +100,8 @@ struct ReplyHeader {
   std::string release = {};  // of hello: the controller's; "": it names none
   bool is_older = false;     // that release, than this client's
   std::string slurm_release = {};  // of hello
-  std::string cluster_name = {};  // of hello
-  bool crowded = false;           // of hello
+  std::string cluster_name = {};   // of hello
+  bool crowded = false;            // of hello
 };
 
 struct CallResult {

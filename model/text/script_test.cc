@@ -69,12 +69,14 @@ TEST(Directives, OnlyTheHeadCounts) {
   EXPECT_EQ((*read)[0].line, 3);
   EXPECT_EQ((*read)[0].words, (std::vector<std::string>{"--cpus", "2", "--name", "my job"}));
   EXPECT_EQ((*read)[1].words, (std::vector<std::string>{"--hold"}));
-  expect_says(std::string(read_directives("job.sh", "#!/bin/sh\nset -e\n#XCE --hold\n").status().message()),
-              "job.sh:3: this #XCE line comes after the first command");
+  expect_says(
+      std::string(read_directives("job.sh", "#!/bin/sh\nset -e\n#XCE --hold\n").status().message()),
+      "job.sh:3: this #XCE line comes after the first command");
 }
 
 TEST(Directives, AreTheOnlyLinesThatMustBeUtf8) {
-  const std::string script = "#!/bin/sh\n# Jos\xe9\n#XCE --name Jos\u00e9\nexit\n\x1f\x8b\xff\xfe\n";
+  const std::string script =
+      "#!/bin/sh\n# Jos\xe9\n#XCE --name Jos\u00e9\nexit\n\x1f\x8b\xff\xfe\n";
   EXPECT_TRUE(check_script("job.sh", script, kLimit).ok());
   const auto read = read_directives("job.sh", script);
   ASSERT_TRUE(read.ok()) << read.status();

@@ -31,7 +31,8 @@ std::string read_range(std::string_view text, std::vector<uint32_t>* to) {
   if (colon != text.npos && (!read_number(text.substr(colon + 1), &step) || step == 0))
     return "the step must be 1 or more";
   if (last < first) return "a range ends before it begins";
-  for (uint64_t i = first; i <= last && to->size() <= kMaxArrayTasks; i += step) to->push_back(static_cast<uint32_t>(i));
+  for (uint64_t i = first; i <= last && to->size() <= kMaxArrayTasks; i += step)
+    to->push_back(static_cast<uint32_t>(i));
   return "";
 }
 

@@ -38,7 +38,8 @@ Timetable::Timetable(const Reservation& reservation)
       repeat_(reservation.repeat),
       zone_(reservation.utc_offset_s) {
   if (!repeats()) return;
-  if (repeat_ != Repetition::kHourly) zone_ = ZoneRule::parse(reservation.time_zone).value_or(zone_);
+  if (repeat_ != Repetition::kHourly)
+    zone_ = ZoneRule::parse(reservation.time_zone).value_or(zone_);
   const auto local_ms = [this](int64_t utc_ms) {  // a request's times are not checked yet
     return zone_.to_local_ms(std::clamp<int64_t>(utc_ms, 0, INT64_MAX / 2));
   };
@@ -68,7 +69,8 @@ Occurrence Timetable::next(int64_t time_ms) const {
     if (skips(local_.start_ms + shift_ms)) continue;
     Occurrence one = first_;
     if (shift_ms != 0)
-      one = {zone_.to_utc_ms(local_.start_ms + shift_ms), zone_.to_utc_ms(local_.end_ms + shift_ms)};
+      one = {zone_.to_utc_ms(local_.start_ms + shift_ms),
+             zone_.to_utc_ms(local_.end_ms + shift_ms)};
     // The clocks may skip its start, but not its end.
     if (one.end_ms <= one.start_ms) one.end_ms = one.start_ms + (first_.end_ms - first_.start_ms);
     if (one.end_ms > time_ms) return one;

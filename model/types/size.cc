@@ -55,16 +55,16 @@ constexpr size_t kFields04 = std::is_same_v<T, JobOptions> ? 51
 
 // The same for release 0.5. Each later field counts only if it is set itself.
 template <typename T>
-constexpr size_t kFields05 = std::is_same_v<T, JobOptions> ? 60
-                             : std::is_same_v<T, Step>     ? 16
-                             : std::is_same_v<T, JobPart>  ? 5
-                             : std::is_same_v<T, Host>     ? 26  // as in 0.6, like the next two
+constexpr size_t kFields05 = std::is_same_v<T, JobOptions>    ? 60
+                             : std::is_same_v<T, Step>        ? 16
+                             : std::is_same_v<T, JobPart>     ? 5
+                             : std::is_same_v<T, Host>        ? 26  // as in 0.6, like the next two
                              : std::is_same_v<T, Reservation> ? 17
-                             : std::is_same_v<T, Qos> ? 18  // as in 0.7
+                             : std::is_same_v<T, Qos>         ? 18  // as in 0.7
                              : std::is_same_v<T, Configuration> ? 10
-                             : std::is_same_v<T, HostAttrs> ? 21
-                             : std::is_same_v<T, AttemptLog> ? 37  // with the two about restores
-                                                           : SIZE_MAX;
+                             : std::is_same_v<T, HostAttrs>     ? 21
+                             : std::is_same_v<T, AttemptLog>    ? 37  // with the two about restores
+                                                                : SIZE_MAX;
 
 // The rules of a record count for nothing, so that it has the same size under each of them.
 template <typename T>

@@ -196,13 +196,15 @@ std::optional<int64_t> Notifier::attempt(Delivery* delivery) {
     if (wanted && !sends)
       delivery->failures = StrCat("no notification was sent: the limit is ", options_.most_an_hour,
                                   " notifications per user per hour (a job array counts as one)");
-    delivery->mail_done = !sends || options.mail.empty() || (options.mail_events & kNoMailAtEnd) != 0;
+    delivery->mail_done =
+        !sends || options.mail.empty() || (options.mail_events & kNoMailAtEnd) != 0;
     delivery->webhook_done = !sends || options.webhook.empty();
   }
   send(*job, *message, delivery);
   if (cancelled_) return std::nullopt;  // it stays on the list, for the next scheduler
-  if (!done()) 
-    return std::max<int64_t>(options_.retry_pauses_ms[delivery->attempts - 1], delivery->retry_after_ms);
+  if (!done())
+    return std::max<int64_t>(options_.retry_pauses_ms[delivery->attempts - 1],
+                             delivery->retry_after_ms);
   if (!delivery->failures.empty())
     log_(XCE_LOG_WARN, StrCat("job ", job->id, ": ", delivery->failures));
   return acknowledge(delivery);

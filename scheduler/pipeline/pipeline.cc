@@ -155,7 +155,8 @@ void Pipeline::take(Index revision, Event event) {
   const auto* const job = std::get_if<Job>(&event);
   if (job != nullptr) statistics_.add_job(*job);
   if (job != nullptr && job->spec.options->notifies() &&
-      (is_ended(job->state) || job->attempts->mails_due != 0)) notifier_.wake();
+      (is_ended(job->state) || job->attempts->mails_due != 0))
+    notifier_.wake();
   std::lock_guard<std::mutex> lock(mutex_);
   const uint64_t retake = shared_.retake;
   if (std::exchange(inbox_retake_, retake) != retake) inbox_.clear();

@@ -7,11 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
-#include "model/text/parse.h"
 #include "model/accounting/queue_limits.h"
 #include "model/accounting/quota.h"
 #include "model/configuration/records.h"
 #include "model/json/json.h"
+#include "model/text/parse.h"
 #include "slurm/cluster_name.h"
 #include "slurm/commands/account_partitions.h"
 #include "slurm/commands/account_roles.h"
@@ -95,7 +95,8 @@ absl::Status apply_settings(const std::vector<Setting>& settings, const AccountT
                             Policy* policy) {
   Association& of = policy->association;
   for (const Setting& setting : settings) {
-    if (setting.value.empty() && (begins_with(setting.key, "Max") || begins_with(setting.key, "Grp")))
+    if (setting.value.empty() &&
+        (begins_with(setting.key, "Max") || begins_with(setting.key, "Grp")))
       return absl::InvalidArgumentError(setting.key + " is empty; give a limit, or -1 for none");
     AccountChain above = table.chain(of);
     above.erase(above.begin());

@@ -206,7 +206,10 @@ class Printer {
  public:
   Printer(cli::Session& session, const Question& question, Form form, const Facts& facts,
           JsonPrinter* json)
-      : session_(session), question_(question), form_(std::move(form)), facts_(facts),
+      : session_(session),
+        question_(question),
+        form_(std::move(form)),
+        facts_(facts),
         json_(json) {}
 
   void add(Job job) {
@@ -351,9 +354,11 @@ int show_body(cli::Session& session, const Question& question, bool script) {
         "cannot get the job's details",
         [id](xcecli_ctx_t ctx, client::JobPage* to) { return client::job(ctx, id, to); });
     if (!page.ok()) return complain(kCall, page.status());
-    if (const DeletedPart deleted = page->jobs.empty() ? DeletedPart::kNothing : page->jobs[0].deleted;
+    if (const DeletedPart deleted =
+            page->jobs.empty() ? DeletedPart::kNothing : page->jobs[0].deleted;
         deleted == DeletedPart::kBody || (deleted == DeletedPart::kEnvironment && !script)) {
-      code = complain(absl::StrCat("the history has deleted the ", script ? "script" : "environment", " of job ", id));
+      code = complain(absl::StrCat("the history has deleted the ",
+                                   script ? "script" : "environment", " of job ", id));
       continue;
     }
     std::string text;
@@ -425,7 +430,8 @@ Command sacct() {
           {"associations", 'x', kNeeded, kRefused, "", "use --accounts and --user"},
           {"batch-script", 'B', kNo, kHonoured, "", "print the batch scripts"},
           {"brief", 'b', kNo, kHonoured, "", "print fewer columns"},
-          {"clusters", 'M', kNeeded, Effect::kHonoured, "", "fail unless this is the cluster's name"},
+          {"clusters", 'M', kNeeded, Effect::kHonoured, "",
+           "fail unless this is the cluster's name"},
           {"completion", 'c', kNo, kRefused, "",
            "remove the option; XCE has no separate job completion log"},
           {"constraints", 'C', kNeeded, kHonoured, "", "only jobs that requested these features"},

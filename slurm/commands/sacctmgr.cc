@@ -5,22 +5,22 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
 #include "frontend/review/review.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
-#include "common/base/status_macros.h"
 #include "slurm/cluster_name.h"
-#include "slurm/commands/host_events.h"
-#include "slurm/display/show.h"
-#include "submission/slurm/words.h"
 #include "slurm/commands.h"
 #include "slurm/commands/account_roles.h"
 #include "slurm/commands/accounts.h"
 #include "slurm/commands/accounts_show.h"
+#include "slurm/commands/host_events.h"
 #include "slurm/display/format.h"
 #include "slurm/display/print_json.h"
+#include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -8,14 +8,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "common/base/status_macros.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/waiter.h"
-#include "common/base/status_macros.h"
-#include "slurm/cluster_name.h"
-#include "submission/slurm/directives.h"
 #include "model/text/script.h"
+#include "slurm/cluster_name.h"
 #include "slurm/commands.h"
 #include "slurm/submit/submitting.h"
+#include "submission/slurm/directives.h"
 
 namespace xce::slurm {
 namespace {

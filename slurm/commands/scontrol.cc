@@ -111,7 +111,8 @@ Command scontrol() {
       "scontrol",
       {
           {"all", 'a', kNo, kHarmless, "ALL", "XCE has no hidden queues"},
-          {"clusters", 'M', kNeeded, Effect::kHonoured, "", "fail unless this is the cluster's name"},
+          {"clusters", 'M', kNeeded, Effect::kHonoured, "",
+           "fail unless this is the cluster's name"},
           {"details", 'd', kNo, kHonoured, "", "show more details of jobs"},
           {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
           {"future", 'F', kNo, kHarmless, "FUTURE", "XCE has no hosts in the FUTURE state"},

@@ -1,9 +1,9 @@
 #include "slurm/commands/scontrol_show.h"
 
 #include <algorithm>
-#include <iterator>
 #include <cstdlib>
 #include <fstream>
+#include <iterator>
 #include <map>
 #include <set>
 #include <string>
@@ -17,12 +17,12 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
-#include "model/text/words.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/saved_queue.h"
 #include "model/review/pool_hosts.h"
+#include "model/text/words.h"
 #include "model/types/array_spec.h"
 #include "model/types/grace.h"
 #include "model/types/host_names.h"
@@ -294,8 +294,8 @@ std::vector<Queue> queues_in_use(const std::vector<Queue>& all) {
 
 // The Slurm settings that come closest to XCE's behavior. Those that XCE has per queue are the
 // common ones of `queues`.
-absl::StatusOr<ConfigLines> read_config(cli::Session& session,
-                                        const Cluster& cluster, const std::vector<Queue>& queues) {
+absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Cluster& cluster,
+                                        const std::vector<Queue>& queues) {
   ASSIGN_OR_RETURN(const auto conf,
                    session.read<ClusterConf>("cannot list controllers", client::cluster_conf));
   ASSIGN_OR_RETURN(const auto policies,
@@ -362,8 +362,7 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session,
 int show_config(const Request& request) {
   const auto cluster = read_cluster(request.session);
   if (!cluster.ok()) return complain("slurm_load_ctl_conf", cluster.status());
-  auto lines =
-      read_config(request.session, *cluster, queues_in_use(cluster->queues));
+  auto lines = read_config(request.session, *cluster, queues_in_use(cluster->queues));
   if (!lines.ok()) return complain("slurm_load_ctl_conf", lines.status());
   std::string out = absl::StrCat("Configuration data as of ",
                                  time_text(request.facts, request.facts.now_ms, ""), "\n");

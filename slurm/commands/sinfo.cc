@@ -246,7 +246,8 @@ Command sinfo() {
       "sinfo",
       {
           {"all", 'a', kNo, kHonoured, "ALL", "show all queues (the default)"},
-          {"clusters", 'M', kNeeded, Effect::kHonoured, "", "fail unless this is the cluster's name"},
+          {"clusters", 'M', kNeeded, Effect::kHonoured, "",
+           "fail unless this is the cluster's name"},
           {"dead", 'd', kNo, kHonoured, "", "only hosts that do not respond"},
           {"exact", 'e', kNo, kHonoured, "",
            "group hosts on one line only if their configurations are identical"},

@@ -205,7 +205,8 @@ Command sprio() {
   Command command{
       "sprio",
       {
-          {"clusters", 'M', kNeeded, Effect::kHonoured, "", "fail unless this is the cluster's name"},
+          {"clusters", 'M', kNeeded, Effect::kHonoured, "",
+           "fail unless this is the cluster's name"},
           {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
           {"format", 'o', kNeeded, kHonoured, "", "columns to print, as % codes, e.g. '%i %Y'"},
           {"helpformat", 0, kNo, kHonoured, "", "list the letters that --format accepts"},

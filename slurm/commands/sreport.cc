@@ -13,13 +13,13 @@
 #include "absl/strings/str_replace.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
-#include "slurm/cluster_name.h"
-#include "slurm/stored_names.h"
 #include "frontend/text/user_name.h"
-#include "submission/slurm/when.h"
+#include "slurm/cluster_name.h"
 #include "slurm/commands.h"
 #include "slurm/commands/sreport_usage.h"
 #include "slurm/display/show.h"
+#include "slurm/stored_names.h"
+#include "submission/slurm/when.h"
 
 namespace xce::slurm {
 namespace {
@@ -288,7 +288,8 @@ Command sreport() {
       "sreport",
       {
           {"all_clusters", 'a', kNo, kHarmless, "", "XCE has only one cluster"},
-          {"cluster", 'M', kNeeded, Effect::kHonoured, "", "fail unless this is the cluster's name"},
+          {"cluster", 'M', kNeeded, Effect::kHonoured, "",
+           "fail unless this is the cluster's name"},
           {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
           {"immediate", 'i', kNo, kHarmless, "", "sreport never asks for confirmation"},
           {"local", 0, kNo, kHarmless, "LOCAL", "XCE has only one cluster"},

@@ -11,15 +11,13 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "frontend/session/terminal.h"
 #include "common/base/argv.h"
 #include "common/base/status_macros.h"
+#include "frontend/session/terminal.h"
 #include "model/fit/parts.h"
-#include "submission/hetjob/variables.h"
+#include "model/text/words.h"
 #include "model/types/host_choice.h"
 #include "model/types/host_names.h"
-#include "submission/slurm/environment.h"
-#include "model/text/words.h"
 #include "slurm/commands.h"
 #include "slurm/display/show.h"
 #include "slurm/step_context.h"
@@ -28,6 +26,8 @@
 #include "slurm/submit/host_range.h"
 #include "slurm/submit/steps.h"
 #include "slurm/submit/submitting.h"
+#include "submission/hetjob/variables.h"
+#include "submission/slurm/environment.h"
 
 namespace xce::slurm {
 namespace {

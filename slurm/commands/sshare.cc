@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "common/base/status_macros.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
-#include "common/base/status_macros.h"
 #include "libxce/client/access.h"
 #include "slurm/cluster_name.h"
 #include "slurm/commands.h"
@@ -137,7 +137,8 @@ Command sshare() {
       {
           {"accounts", 'A', kNeeded, kHonoured, "", "only these accounts"},
           {"all", 'a', kNo, kHonoured, "", "show all users"},
-          {"clusters", 'M', kNeeded, Effect::kHonoured, "", "fail unless this is the cluster's name"},
+          {"clusters", 'M', kNeeded, Effect::kHonoured, "",
+           "fail unless this is the cluster's name"},
           {"format", 'o', kNeeded, kHonoured, "", "columns to print, e.g. account,rawusage%12"},
           {"helpformat", 'e', kNo, kHonoured, "", "list the column names that --format accepts"},
           kJsonOption,

@@ -44,7 +44,7 @@ std::string all_states();
 // "17", "17_3", "17_[1-3]", "17+1", with commas, and with steps: "17.0", "17_3.batch".
 struct StepRef {
   cli::JobRef job;
-  std::string step;  // "": the job with its steps
+  std::string step;                             // "": the job with its steps
   std::optional<uint32_t> part = std::nullopt;  // of a heterogeneous job: the 1 of "17+1"
 };
 absl::StatusOr<std::vector<StepRef>> parse_steps(std::string_view text);

@@ -10,17 +10,17 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "model/accounting/inheritance.h"
+#include "model/text/parse.h"
 #include "model/types/cpu_time.h"
 #include "model/types/gpu_series.h"
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"
 #include "slurm/cluster_name.h"
 #include "slurm/display/array_ids.h"
-#include "submission/slurm/words.h"
-#include "model/text/parse.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/records.h"
 #include "slurm/display/rows.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {
@@ -194,9 +194,9 @@ constexpr Field<JobRow> kFields[] = {
     field("DerivedExitCode", 15, JOB_TEXT(derived_exit_text(row))),
     field("Elapsed", 10, TEXT(long_duration(facts, ran_s(row)))),
     field("ElapsedRaw", 10, TEXT(absl::StrCat(ran_s(row)))),
-    field("Eligible", 19,
-          TEXT(time_text(facts, row.step.empty() ? eligible_time_ms(job) : job.start_ms,
-                         "Unknown"))),
+    field(
+        "Eligible", 19,
+        TEXT(time_text(facts, row.step.empty() ? eligible_time_ms(job) : job.start_ms, "Unknown"))),
     field("End", 19, TEXT(time_text(facts, job.end_ms, "Unknown"))),
     field("ExitCode", 8, code_text),
     field("Extra", 14, kNothing),
@@ -246,8 +246,7 @@ constexpr Field<JobRow> kFields[] = {
     field("ReqCPUFreqGov", 13, frequency_text),
     field("ReqCPUFreqMax", 13, frequency_text),
     field("ReqCPUFreqMin", 13, frequency_text),
-    field("ReqCPUS", 8,
-          TEXT(absl::StrCat(row.step.empty() ? requested_cpus(job) : cpus_of(job)))),
+    field("ReqCPUS", 8, TEXT(absl::StrCat(row.step.empty() ? requested_cpus(job) : cpus_of(job)))),
     field("ReqMem", 10, JOB_TEXT(size_text(facts, memory_mb_of(job), 'M'))),
     field("ReqNodes", 8, requested_nodes_text),
     field("ReqTRES", 10, JOB_TEXT(asked_text(row))),
@@ -258,9 +257,9 @@ constexpr Field<JobRow> kFields[] = {
     field("ResvCPU", 10, JOB_TEXT(long_duration(facts, waited_s(row) * cpus_of(job)))),
     field("ResvCPURAW", 10, JOB_TEXT(absl::StrCat(waited_s(row) * cpus_of(job)))),
     field("SLUID", 14, kNothing),
-    field("Start", 19,
-          TEXT(time_text(facts, accounted_start_ms(row),
-                         is_ended(job.state) ? "None" : "Unknown"))),
+    field(
+        "Start", 19,
+        TEXT(time_text(facts, accounted_start_ms(row), is_ended(job.state) ? "None" : "Unknown"))),
     field("State", 10, state_text),
     field("StdErr", 20, JOB_TEXT(file_pattern_text(row, kStderr))),
     field("StdIn", 20, JOB_TEXT(file_pattern_text(row, kStdin))),

@@ -7,10 +7,10 @@
 #include "model/types/job_queues.h"
 #include "slurm/cluster_name.h"
 #include "slurm/display/array_ids.h"
-#include "submission/slurm/words.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/records.h"
 #include "slurm/display/rows.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {
@@ -140,13 +140,16 @@ constexpr Field<JobRow> kFields[] = {
     {"ReasonList", 'R', "NODELIST(REASON)", 0, place_text},
     {"NodeList", 'N', "NODELIST", 0, TEXT(hosts_text(facts, job))},
     {"BatchHost", 'B', "EXEC_HOST", 0,
-     TEXT(!job.allocs.empty() ? job.allocs[0].host : facts.sorting ? "" : "n/a")},
+     TEXT(!job.allocs.empty() ? job.allocs[0].host
+          : facts.sorting     ? ""
+                              : "n/a")},
     {"SchedNodes", 'Y', "SCHEDNODES", 0, kNull},
     {"Dependency", 'E', "DEPENDENCY", 0, TEXT(or_null(dependency_text(job)))},
     {"exit_code", 0, "EXIT_CODE", 0, TEXT(exit_text(job))},
     {"DerivedEC", 0, "DERIVED_EC", 0, derived_exit_text},
     {"RestartCnt", 0, "RESTART_COUNT", 0, TEXT(absl::StrCat(restarts_of(job)))},
-    {"Requeue", 0, "REQUEUE", 0, TEXT(job.spec.requeue && !job.spec.options->never_again ? "1" : "0")},
+    {"Requeue", 0, "REQUEUE", 0,
+     TEXT(job.spec.requeue && !job.spec.options->never_again ? "1" : "0")},
     {"BatchFlag", 0, "BATCH_FLAG", 0, TEXT(job.spec.options->launch == Launch::kHold ? "0" : "1")},
     // when
     {"SubmitTime", 'V', "SUBMIT_TIME", 0, TEXT(time_text(facts, job.submit_ms, "N/A"))},
@@ -252,8 +255,8 @@ constexpr Field<JobRow> kStepFields[] = {
     {"UserName", 'u', "USER", 0, TEXT(job.spec.user)},
     {"UserID", 'U', "UID", 0, TEXT(absl::StrCat(job.spec.uid))},
     {"Partition", 'P', "PARTITION", 0, TEXT(queues_text(job))},
-    {"StartTime", 'S', "START_TIME", 0, TEXT(time_text(facts, job.start_ms, "N/A")),
-     Apart::kNever, /*left_heading=*/true},
+    {"StartTime", 'S', "START_TIME", 0, TEXT(time_text(facts, job.start_ms, "N/A")), Apart::kNever,
+     /*left_heading=*/true},
     {"TimeUsed", 'M', "TIME", 0, TEXT(short_duration(facts, elapsed_s(job, facts.now_ms)))},
     {"TimeLimit", 'l', "TIME_LIMIT", 0, limit_text},
     {"Nodes", 'N', "NODELIST", 0, TEXT(hosts_text(facts, job))},

@@ -229,9 +229,8 @@ std::vector<size_t> sorted_places(const std::vector<std::vector<std::string>>& k
                                   const std::vector<Order>& order) {
   std::vector<size_t> places(keys.size());
   std::iota(places.begin(), places.end(), size_t{0});
-  std::stable_sort(places.begin(), places.end(), [&](size_t a, size_t b) {
-    return compare_keys(keys[a], keys[b], order) < 0;
-  });
+  std::stable_sort(places.begin(), places.end(),
+                   [&](size_t a, size_t b) { return compare_keys(keys[a], keys[b], order) < 0; });
   return places;
 }
 

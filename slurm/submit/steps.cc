@@ -13,17 +13,17 @@
 #include "absl/strings/strip.h"
 #include "common/base/status_macros.h"
 #include "model/fit/parts.h"
+#include "model/types/host_names.h"
 #include "slurm/cluster_name.h"
+#include "slurm/display/rows.h"
 #include "submission/layout/job_variables.h"
 #include "submission/layout/step_layout.h"
-#include "model/types/host_names.h"
 #include "submission/slurm/container.h"
 #include "submission/slurm/environment.h"
 #include "submission/slurm/file_names.h"
 #include "submission/slurm/inherited_cpus.h"
 #include "submission/slurm/sizes.h"
 #include "submission/slurm/words.h"
-#include "slurm/display/rows.h"
 
 namespace xce::slurm {
 namespace {

@@ -15,15 +15,18 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
+#include "model/fit/partitioned_cards.h"
+#include "model/text/list_limits.h"
+#include "model/text/recovery_options.h"
+#include "model/text/variable_list.h"
+#include "model/types/array_spec.h"
 #include "model/types/cluster_name.h"
+#include "model/types/host_choice.h"
+#include "model/types/host_names.h"
 #include "model/types/mail_events.h"
 #include "submission/layout/early_warning.h"
 #include "submission/layout/job_layout.h"
 #include "submission/layout/job_variables.h"
-#include "model/fit/partitioned_cards.h"
-#include "model/types/array_spec.h"
-#include "model/types/host_choice.h"
-#include "model/types/host_names.h"
 #include "submission/slurm/container.h"
 #include "submission/slurm/environment.h"
 #include "submission/slurm/file_names.h"
@@ -33,9 +36,6 @@
 #include "submission/slurm/sizes.h"
 #include "submission/slurm/when.h"
 #include "submission/slurm/words.h"
-#include "model/text/list_limits.h"
-#include "model/text/recovery_options.h"
-#include "model/text/variable_list.h"
 
 namespace xce::slurm {
 namespace {
@@ -268,8 +268,9 @@ bool read_chdir(const std::string& text, Draft& draft) {
 
 bool read_mail_type(const std::string& text, Draft& draft) {
   constexpr absl::string_view kTypes[] = {
-      "NONE", "BEGIN", "END", "FAIL", "REQUEUE", "ALL", "INVALID_DEPEND", "STAGE_OUT",
-      "TIME_LIMIT", "TIME_LIMIT_90", "TIME_LIMIT_80", "TIME_LIMIT_50", "ARRAY_TASKS"};
+      "NONE",          "BEGIN",          "END",        "FAIL",       "REQUEUE",
+      "ALL",           "INVALID_DEPEND", "STAGE_OUT",  "TIME_LIMIT", "TIME_LIMIT_90",
+      "TIME_LIMIT_80", "TIME_LIMIT_50",  "ARRAY_TASKS"};
   const std::vector<std::string> types = cli::split_commas(absl::AsciiStrToUpper(text));
   if (absl::c_linear_search(types, "NONE")) draft.mail_types.clear();
   bool any_is_known = false;  // that is enough for Slurm

@@ -121,7 +121,8 @@ TEST_F(AgentTest, AStuckWorkerReportsAFaultFallsSilentAndStartsNothingThatWasGiv
   stall_ = {500, 1500};
   restart();
   with_cluster([&] { cluster_.lease_ms = 1000; });
-  daemon_->link.dispatch(16, 1, {"sh", "-c", "until [ -e stop ]; do sleep 0.01; done"}, data_, true, true);
+  daemon_->link.dispatch(16, 1, {"sh", "-c", "until [ -e stop ]; do sleep 0.01; done"}, data_, true,
+                         true);
   ASSERT_TRUE(reaches(16, JobState::kRunning));
   ASSERT_TRUE(eventually([&] { return daemon_->outbox->confirmed() == 1; }));
   hangs_ = true;

@@ -18,15 +18,15 @@
 #include "absl/strings/str_join.h"
 #include "common/base/new_file.h"
 #include "model/codes/worker.h"
-#include "submission/hetjob/step_parts.h"
-#include "submission/inheritance/default_variables.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/host_choice.h"
+#include "submission/hetjob/step_parts.h"
+#include "submission/inheritance/default_variables.h"
 #include "worker/agent/former_jobs.h"
 #include "worker/agent/request_variables.h"
+#include "worker/common/process_tree.h"
 #include "worker/lifecycle/orders.h"
 #include "worker/shepherd/host_addresses.h"
-#include "worker/common/process_tree.h"
 #include "worker/shepherd/shepherd.h"
 
 namespace xce::worker {

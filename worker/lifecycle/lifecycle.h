@@ -130,8 +130,8 @@ struct FinalConfirmed {      // the controller has applied the last report of th
   Key key;
 };
 
-using Event = std::variant<Observed, Disowned, Found, Started, Suspended, Resumed, Stopping, Signalled,
-                           LeasePauseEnded, Exited, Vanished, GivenBack, NotLaunched,
+using Event = std::variant<Observed, Disowned, Found, Started, Suspended, Resumed, Stopping,
+                           Signalled, LeasePauseEnded, Exited, Vanished, GivenBack, NotLaunched,
                            FinalConfirmed, ControllersReset>;
 
 // ---- actions ----

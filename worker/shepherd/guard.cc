@@ -11,9 +11,9 @@
 #include <cstring>
 #include <set>
 
+#include "worker/common/process_tree.h"
 #include "worker/lifecycle/guarding.h"
 #include "worker/shepherd/lease.h"
-#include "worker/common/process_tree.h"
 #include "worker/shepherd/system_clocks.h"
 
 namespace xce::worker {

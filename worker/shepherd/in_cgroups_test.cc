@@ -4,8 +4,8 @@
 // the files that set limits are tested in job_cgroup_test.cc.
 #include <linux/magic.h>
 #include <sys/resource.h>
-#include <sys/vfs.h>
 #include <sys/sysmacros.h>
+#include <sys/vfs.h>
 
 #include <algorithm>
 #include <filesystem>

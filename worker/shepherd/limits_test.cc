@@ -165,8 +165,8 @@ TEST_F(Guarded, PausesTheWholeJobOfAShepherdThatIsStoppedBeyondTheLease) {
   start();
   kill(shepherd_, SIGSTOP);
   ASSERT_TRUE(write_lease(data_, {boot_ms(), 0}));
-  EXPECT_TRUE(eventually(
-      [&] { return has_stopped_process(job_) && has_stopped_process(pid_in("deep")); }));
+  EXPECT_TRUE(
+      eventually([&] { return has_stopped_process(job_) && has_stopped_process(pid_in("deep")); }));
   order("kill 9");
   kill(shepherd_, SIGCONT);
   EXPECT_TRUE(all_ended());

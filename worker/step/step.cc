@@ -19,13 +19,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "common/base/new_file.h"
-#include "model/types/exit_severity.h"
 #include "model/stream/lines.h"
 #include "model/stream/messages.h"
 #include "model/stream/mpi_watch.h"
 #include "model/stream/stop_kind.h"
 #include "model/stream/stop_mark.h"
 #include "model/stream/turn.h"
+#include "model/types/exit_severity.h"
 #include "worker/shepherd/stop_signal.h"
 #include "worker/step/pmi.h"
 #include "worker/step/pmi2.h"
@@ -96,7 +96,8 @@ class Step {
   void enter(Task* task, stream::MpiPhase phase);
   void end_if_mpi_task_is_lost();
   Task& task_of(uint32_t rank) {
-    return tasks_[static_cast<size_t>(std::find(ranks_.begin(), ranks_.end(), rank) - ranks_.begin())];
+    return tasks_[static_cast<size_t>(std::find(ranks_.begin(), ranks_.end(), rank) -
+                                      ranks_.begin())];
   }
   void send_pieces(Message::Kind kind, std::string_view bytes, uint32_t rank = 0);
   void abort(uint32_t rank, int code);
@@ -122,7 +123,7 @@ class Step {
   const pid_t shepherd_ = take_shepherd_pid();
   stream::StopKind mark_ = stream::StopKind::kNone;  // from the shepherd
   bool got_foreign_sigterm_ = false;                 // not from the shepherd
-  stream::Lines lines_;  // without an uplink, like the next one
+  stream::Lines lines_;                              // without an uplink, like the next one
   stream::MpiWatch mpi_;
   bool mpi_began_ = false;
   Pmi pmi_;

@@ -8,13 +8,13 @@
 #include "cli/commands.h"
 #include "cli/commands/admin/maintenance_windows.h"
 #include "cli/commands/settings/add_settings.h"
+#include "common/base/status_macros.h"
 #include "common/calendar/zone_files.h"
 #include "frontend/review/review.h"
-#include "common/base/status_macros.h"
 #include "libxce/client/listed_reservations.h"
 #include "model/codes/rules.h"
-#include "model/types/reservation.h"
 #include "model/text/when.h"
+#include "model/types/reservation.h"
 
 namespace xce::cli {
 namespace {

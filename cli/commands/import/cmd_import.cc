@@ -14,10 +14,10 @@
 #include "cli/commands/import/slurm_import.h"
 #include "cli/commands/topology/full_names.h"
 #include "cli/commands/topology/topology_file.h"
-#include "frontend/review/review.h"
 #include "common/base/files.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
+#include "frontend/review/review.h"
 #include "libxce/client/operations.h"
 #include "model/text/words.h"
 #include "model/types/cluster_name.h"
@@ -220,7 +220,8 @@ absl::Status write_worker_settings(const std::string& directory, const WorkerImp
   std::error_code error;
   std::filesystem::create_directories(directory, error);
   if (error)
-    return absl::InvalidArgumentError(absl::StrCat("cannot create ", directory, ": ", error.message()));
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot create ", directory, ": ", error.message()));
   for (const auto& [host, table] : tables)
     RETURN_IF_ERROR(write_new_file(absl::StrCat(directory, "/", host, ".toml"), table, 0644));
   complain(absl::StrCat("wrote ", count_words(tables.size(), "file", "files"), " to ", directory,
@@ -276,8 +277,9 @@ void register_import(Registry* registry) {
   app->add_option("--scheduler-config", options.scheduler_config,
                   "a scheduler's xce.toml, in which --apply sets the priority weights")
       ->type_name("FILE");
-  app->add_option("--worker-settings", options.worker_settings,
-                  "write each node's CPUs, memory, GPUs and features to DIR/NODE.toml, also without --apply")
+  app->add_option(
+         "--worker-settings", options.worker_settings,
+         "write each node's CPUs, memory, GPUs and features to DIR/NODE.toml, also without --apply")
       ->type_name("DIR");
   app->add_option("--slurm-release", options.slurm_release,
                   "release for the Slurm commands to imitate, such as 24.11 (default: that of the "

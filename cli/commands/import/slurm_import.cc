@@ -15,8 +15,8 @@
 #include "cli/commands/import/slurm_defaults.h"
 #include "cli/commands/import/slurm_syntax.h"
 #include "cli/commands/import/unconverted.h"
-#include "frontend/text/saved_queue.h"
 #include "common/base/status_macros.h"
+#include "frontend/text/saved_queue.h"
 #include "frontend/text/slurm_keys.h"
 #include "model/configuration/record_name.h"
 #include "model/text/parse.h"
@@ -85,7 +85,8 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
   names_kill_wait_ = !value_of(globals_, "KillWait").empty();
   names_requeue_ = !value_of(globals_, "JobRequeue").empty();
   names_select_type_ = !value_of(globals_, "SelectType").empty();
-  for (const char* key : {"SelectType", "SelectTypeParameters", "TaskPlugin", "JobAcctGatherParams"})
+  for (const char* key :
+       {"SelectType", "SelectTypeParameters", "TaskPlugin", "JobAcctGatherParams"})
     names_memory_rules_ = names_memory_rules_ || !value_of(globals_, key).empty();
   if (has_slurm_partitions()) {
     take_omitted_settings();
@@ -96,8 +97,9 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
   accounts_.set_preemption(priorities_.preempts_by_qos(), priorities_.min_run_s());
   if (priorities_.weighs_queues()) cluster_defaults_.push_back({"PriorityJobFactor", "1"});
   if (!files.gres.empty())
-    RETURN_IF_ERROR(read_conf(files.gres, read_file, 0,
-                              [this](const Settings& line) { workers_.take_gres(line_text(line), line); }));
+    RETURN_IF_ERROR(read_conf(files.gres, read_file, 0, [this](const Settings& line) {
+      workers_.take_gres(line_text(line), line);
+    }));
   if (!files.qos.empty()) {
     ASSIGN_OR_RETURN(const std::string text, read_file(files.qos));
     RETURN_IF_ERROR(accounts_.read_qos(files.qos, text));
@@ -151,7 +153,10 @@ void SlurmImport::take_memory_enforcement(const ReadFile& read_file) {
   report_.add(kMade, "no ConstrainRAMSpace with task/cgroup, or OverMemoryKill",
               "the queues do not limit the memory of jobs");
   if (!text.ok() && may_enforce_memory(globals_, {{"ConstrainRAMSpace", "yes"}}))
-    report_.warnings.push_back(absl::StrCat(path, ", which cannot be read, may have ConstrainRAMSpace=yes; without it, the queues do not limit the memory of jobs"));
+    report_.warnings.push_back(
+        absl::StrCat(path,
+                     ", which cannot be read, may have ConstrainRAMSpace=yes; without it, the "
+                     "queues do not limit the memory of jobs"));
 }
 
 // Slurm gives such a job all memory of its hosts.

@@ -215,7 +215,8 @@ TEST(SlurmImport, QueuesScheduleAndEnforceMemoryAsSlurmDid) {
   };
   EXPECT_EQ(rules_of("PartitionName=a"), "soft");
   EXPECT_EQ(rules_of("TaskPlugin=task/cgroup\nPartitionName=a"), "soft");
-  EXPECT_EQ(rules_of("TaskPlugin=task/cgroup\nPartitionName=a", "ConstrainRAMSpace=yes"), "enforced");
+  EXPECT_EQ(rules_of("TaskPlugin=task/cgroup\nPartitionName=a", "ConstrainRAMSpace=yes"),
+            "enforced");
   EXPECT_EQ(rules_of("JobAcctGatherParams=OverMemoryKill\nPartitionName=a"), "enforced");
   EXPECT_EQ(rules_of("SelectTypeParameters=CR_Core\nPartitionName=a"), "ignored");
   EXPECT_EQ(rules_of("SelectType=select/linear\nPartitionName=a"), "ignored");
@@ -223,7 +224,8 @@ TEST(SlurmImport, QueuesScheduleAndEnforceMemoryAsSlurmDid) {
 }
 
 TEST(SlurmImport, NamesNewMemoryLimitsFirst) {
-  const std::string conf = "TaskPlugin=task/cgroup\nPartitionName=a\nPartitionName=b DefMemPerCPU=9";
+  const std::string conf =
+      "TaskPlugin=task/cgroup\nPartitionName=a\nPartitionName=b DefMemPerCPU=9";
   SlurmImport strict, unknown;
   ASSERT_TRUE(read(&strict, {{"slurm.conf", conf}, {"cgroup.conf", "ConstrainRAMSpace=yes"}}).ok());
   EXPECT_EQ(strict.report().rows.at(0).xce.find("in a, a job without --mem"), 0U);

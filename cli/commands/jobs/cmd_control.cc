@@ -13,6 +13,7 @@
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/submitting.h"
 #include "cli/suggestions.h"
+#include "common/base/status_macros.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/review/review.h"
 #include "frontend/session/caller.h"
@@ -20,13 +21,12 @@
 #include "frontend/session/series.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
-#include "common/base/status_macros.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/jobs.h"
 #include "model/codes/site.h"
-#include "model/types/gpu_fractions.h"
 #include "model/text/no_limit.h"
 #include "model/text/words.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::cli {
 namespace {
@@ -161,9 +161,9 @@ bool applies_to(const JobControl& control, const Job& job) {
     case JobAction::kSuspend:
     case JobAction::kResume: return !is_waiting(job.state) && job.desired != Desired::kKill;
     case JobAction::kRequeue: return !is_waiting(job.state);
-    case JobAction::kKill: 
-      return !is_waiting(job.state) ||
-             (control.signal_to == SignalTo::kAll && (control.signal == 0 || control.signal == SIGKILL));
+    case JobAction::kKill:
+      return !is_waiting(job.state) || (control.signal_to == SignalTo::kAll &&
+                                        (control.signal == 0 || control.signal == SIGKILL));
     default: return true;
   }
 }
@@ -428,8 +428,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
 
 void add_signal_options(CLI::App* app, JobControl& control) {
   add_parsed(app, "-s,--signal", &control.signal, parse_signal,
-             "send this signal, such as USR1 or 10, instead of killing the job",
-             "SIGNAL");
+             "send this signal, such as USR1 or 10, instead of killing the job", "SIGNAL");
   CLI::Option* const script = app->add_flag_callback(
       "--script", [&control] { control.signal_to = SignalTo::kScript; },
       "signal only the job's script");

@@ -14,18 +14,18 @@
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/job_table.h"
 #include "cli/suggestions.h"
+#include "common/base/status_macros.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/own_script.h"
 #include "frontend/text/labels.h"
-#include "common/base/status_macros.h"
 #include "model/fit/host_need.h"
 #include "model/fit/parts.h"
 #include "model/json/array_description.h"
+#include "model/text/words.h"
 #include "model/types/job_output.h"
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"
 #include "submission/sheet/sheet_rows.h"
-#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {
@@ -348,9 +348,11 @@ std::string sheet_of(const Job& job, int64_t now_ms) {
   add_progress(job, now_ms, &sheet);
   add_request(job.spec, &sheet);
   if (const uint64_t memory_mb = job.allocs.memory_mb();
-      memory_mb != 0 && job.spec.step == nullptr && fit::host_need_of(job.spec, 1).default_memory && !fit::has_parts(job.spec))
+      memory_mb != 0 && job.spec.step == nullptr && fit::host_need_of(job.spec, 1).default_memory &&
+      !fit::has_parts(job.spec))
     sheet.line("Memory", exact_memory_words(memory_mb) + " in all, by default");
-  sheet.line("Runs", job.deleted == DeletedPart::kBody ? "(deleted from the history)" : command_of(job.spec));
+  sheet.line("Runs", job.deleted == DeletedPart::kBody ? "(deleted from the history)"
+                                                       : command_of(job.spec));
   sheet.line("In", printable(job.spec.work_dir));
   const auto opened = [](const std::string& file, const std::string& asked) {
     return printable(file.empty() ? asked : file);

@@ -32,7 +32,8 @@ absl::StatusOr<std::unique_ptr<Allocation>> allocate(Session& session, Submissio
   ASSIGN_OR_RETURN(JobSpec spec, job->spec());
   if (!spec.options->sheet_columns.empty())
     return absl::InvalidArgumentError("--sheet works only with 'xce submit'");
-  if (!spec.array.empty()) return absl::InvalidArgumentError("--array works only with 'xce submit'");
+  if (!spec.array.empty())
+    return absl::InvalidArgumentError("--array works only with 'xce submit'");
   const Recovery& recovery = spec.recovery;
   if (spec.requeue || recovery.expedite || recovery.retries != 0 ||
       recovery.progress_timeout_s != 0) {

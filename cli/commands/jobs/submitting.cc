@@ -16,11 +16,11 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "common/base/status_macros.h"
+#include "model/text/script.h"
+#include "model/text/words.h"
 #include "submission/inheritance/inheritance.h"
 #include "submission/native/pasted_dashes.h"
 #include "submission/native/sample_sheet.h"
-#include "model/text/script.h"
-#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {
@@ -91,7 +91,8 @@ absl::Status read_sheet(const SubmitOptions& options, Submission* job) {
   }
   int header_line = 0;
   const std::string name = path == "-" ? "standard input" : path;
-  ASSIGN_OR_RETURN(SampleSheet sheet, read_sample_sheet(name, bytes, options.has("--array"), &header_line));
+  ASSIGN_OR_RETURN(SampleSheet sheet,
+                   read_sample_sheet(name, bytes, options.has("--array"), &header_line));
   job->set_sheet(std::move(sheet), header_line);
   return absl::OkStatus();
 }

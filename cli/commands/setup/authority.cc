@@ -23,17 +23,17 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/machine_file.h"
-#include "common/base/user_database.h"
-#include "frontend/session/terminal.h"
 #include "common/base/detached.h"
 #include "common/base/json_parse.h"
 #include "common/base/status_macros.h"
-#include "model/json/json.h"
+#include "common/base/user_database.h"
 #include "common/net/exchange.h"
+#include "frontend/session/terminal.h"
+#include "model/json/json.h"
+#include "model/stream/socket.h"
 #include "model/tls/host_credential.h"
 #include "model/tls/records.h"
 #include "model/tls/voucher.h"
-#include "model/stream/socket.h"
 
 namespace xce::cli {
 namespace {
@@ -171,8 +171,8 @@ class Authority {
     const auto text = receive(&socket, kMaxRequestBytes, until);
     if (!text.ok()) return;
     const Json request = try_parse_json<Json>(*text);
-    const Json reply = greeting == kLogin ? token_for(request, socket.peer())
-                                          : answer(request, socket, for_login);
+    const Json reply =
+        greeting == kLogin ? token_for(request, socket.peer()) : answer(request, socket, for_login);
     send(&socket, reply, until).IgnoreError();
   }
 
@@ -279,8 +279,8 @@ class Authority {
                           bool for_login) const {
     // A login host can act as any user.
     if (!for_login && people_.login_hosts.contains(host.name))
-      return absl::PermissionDeniedError(
-          absl::StrCat(host.name, " is a login host, so it needs the join file from 'xce pki token --login'"));
+      return absl::PermissionDeniedError(absl::StrCat(
+          host.name, " is a login host, so it needs the join file from 'xce pki token --login'"));
     if (for_login && !people_.login_hosts.contains(host.name))
       return absl::PermissionDeniedError(absl::StrCat(
           "this join file is for login hosts; add ", host.name,
@@ -339,9 +339,8 @@ absl::Status revoke_join_tokens(const std::string& dir) {
 
 absl::StatusOr<Signed> join_host(const std::string& address, const Token& token,
                                  const std::string& name, const std::string& open_key) {
-  const auto answer =
-      ask(address, greeting_of(token), TlsContext::of_key(token.secret),
-          Json{{"name", name}, {"key", open_key}});
+  const auto answer = ask(address, greeting_of(token), TlsContext::of_key(token.secret),
+                          Json{{"name", name}, {"key", open_key}});
   // An authority that knows no such token says nothing.
   if (!answer.ok() && token.until_s <= std::time(nullptr))
     return absl::UnauthenticatedError(

@@ -18,8 +18,8 @@
 #include "cli/commands/setup/pool_host.h"
 #include "common/base/json_parse.h"
 #include "common/base/new_file.h"
-#include "model/json/json.h"
 #include "common/net/exchange.h"
+#include "model/json/json.h"
 #include "model/tls/records.h"
 #include "model/tls/voucher.h"
 

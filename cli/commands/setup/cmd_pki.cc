@@ -18,8 +18,8 @@
 #include "common/base/new_file.h"
 #include "common/base/user_database.h"
 #include "frontend/session/exit_code.h"
-#include "model/tls/key_pair.h"
 #include "model/text/words.h"
+#include "model/tls/key_pair.h"
 
 namespace xce::cli {
 namespace {

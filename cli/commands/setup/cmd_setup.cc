@@ -70,7 +70,8 @@ absl::StatusOr<MachineFile> controller_file(const std::string& authority,
                                             const ControllerMachine& machine) {
   const std::string& host = machine.host;
   MachineFile file;
-  file.start({"xce-controller", "xce-scheduler", "xce-apiserver", "xce-certificates", "xce-backup.timer"});
+  file.start(
+      {"xce-controller", "xce-scheduler", "xce-apiserver", "xce-certificates", "xce-backup.timer"});
   ASSIGN_OR_RETURN(const std::string ca, read_setup_file(authority + "/ca.crt"));
   file.add(kPki + "/ca.crt", ca);
   RETURN_IF_ERROR(add_certificate(authority, Role::kController, machine.id, "controller",

@@ -6,10 +6,10 @@
 #include <map>
 #include <utility>
 
-#include "controller/service/array_ids.h"
 #include "common/base/utf8.h"
 #include "controller/push/job_digest.h"
 #include "controller/service/access/rights.h"
+#include "controller/service/array_ids.h"
 #include "model/codes/service.h"
 #include "model/types/size.h"
 #include "model/wire/redaction.h"
@@ -269,7 +269,9 @@ void answer_read(const VisibleState& state, const Request& request, Answer* answ
   switch (request.ask) {
     case OpCode::kJobList: answer_jobs(state, std::get<JobFilter>(request.what), answer); break;
     case OpCode::kJobHist: answer_jobs(state, *wanted_of(state, request), answer); break;
-    case OpCode::kJobInfo: answer_job(state, state.job_meant(std::get<uint64_t>(request.what)), answer); break;
+    case OpCode::kJobInfo:
+      answer_job(state, state.job_meant(std::get<uint64_t>(request.what)), answer);
+      break;
     case OpCode::kWorkerList:
       answer_visited<Host>([&](const auto& visit) { state.visit_hosts(after, visit); }, answer);
       break;

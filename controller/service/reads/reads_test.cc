@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
+#include "common/net/frame.h"
 #include "controller/client_port/wire.h"
 #include "controller/service/reads/ledger_read.h"
 #include "controller/state/snapshot.h"
 #include "controller/state/state.h"
 #include "controller/state/tables/limit_table.h"
-#include "common/net/frame.h"
 
 namespace xce::service {
 namespace {

@@ -356,9 +356,9 @@ std::vector<std::string> find_faults(const Tables& tables) {
     if (job.spec.submit_key.empty()) continue;
     const SubmitKeys::Made* made = tables.keys.find(job.spec.user, job.spec.submit_key);
     const JobId first = !made ? 0 : made->job == job.array_id ? job.first_task_id() : made->job;
-    faults.unless(made && made->kept >= job.tasks && first <= id &&
-                      id + job.tasks <= first + made->count,
-                  "job ", id, " is not known by its key");
+    faults.unless(
+        made && made->kept >= job.tasks && first <= id && id + job.tasks <= first + made->count,
+        "job ", id, " is not known by its key");
   }
   return faults.take();
 }

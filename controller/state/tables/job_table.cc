@@ -231,7 +231,8 @@ void JobTable::count_ended(const Job& job, bool add) {
   XCE_CHECK(add || ended_bytes_ >= bytes);
   ended_bytes_ = add ? ended_bytes_ + bytes : ended_bytes_ - bytes;
   const auto user = ended_by_user_.try_emplace(job.spec.user, 0).first;
-  user->second = add ? user->second + bytes : user->second - std::min<uint64_t>(user->second, bytes);
+  user->second =
+      add ? user->second + bytes : user->second - std::min<uint64_t>(user->second, bytes);
   if (user->second == 0) ended_by_user_.erase(user);
 }
 

@@ -393,7 +393,8 @@ HostSlot& HostPool::slot_of(const std::string& name) {
 }
 
 uint32_t HostPool::kind_of(const HostAttrs& host) {
-  std::string text = absl::StrCat(host.cpus, " ", host.memory_mb, " ", host.memory_per_cpu_mb, " ", host.sockets);
+  std::string text =
+      absl::StrCat(host.cpus, " ", host.memory_mb, " ", host.memory_per_cpu_mb, " ", host.sockets);
   for (const Gres& gres : host.gres) absl::StrAppend(&text, " ", gres.name, "=", gres.count);
   const auto [it, is_new] = kinds_.try_emplace(text, static_cast<uint32_t>(totals_.size()));
   if (is_new) totals_.push_back(Amounts::of(host));

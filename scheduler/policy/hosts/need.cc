@@ -49,10 +49,10 @@ Part host_group(const JobSpec& part, uint32_t tasks, uint32_t hosts, const std::
   Part group{fit::host_need_of(part, tasks), hosts, part.options->features};
   const fit::HostNeed& need = group.need;
   group.queue = queue;
-  group.key = absl::StrCat(need.tasks, " ", need.cpus, " ", need.memory_mb, " ",
-                           need.memory_per_cpu_mb, " ", need.exclusive, need.all_memory,
-                           need.whole_host, need.default_memory, " ", group.features, "\n", part.options->wanted_hosts,
-                           "\n", queue, "\n");
+  group.key =
+      absl::StrCat(need.tasks, " ", need.cpus, " ", need.memory_mb, " ", need.memory_per_cpu_mb,
+                   " ", need.exclusive, need.all_memory, need.whole_host, need.default_memory, " ",
+                   group.features, "\n", part.options->wanted_hosts, "\n", queue, "\n");
   for (const Gres& gres : need.gres) absl::StrAppend(&group.key, gres.name, "=", gres.count, ",");
   return group;
 }

@@ -172,7 +172,8 @@ void EndedJobs::trim() {
     it->second.in_ring = false;
     auto target = targets_.lower_bound(id);
     const bool begins_awaited_array = it->second.fate.array_id == id - 1 && targets_.count(id - 1);
-    const bool referred = (target != targets_.end() && target->first - id < it->second.tasks) || begins_awaited_array ||
+    const bool referred = (target != targets_.end() && target->first - id < it->second.tasks) ||
+                          begins_awaited_array ||
                           followers_.count(id) + followers_.count(it->second.fate.array_id) > 0;
     if (!referred) entries_.erase(it);
   }
@@ -194,7 +195,9 @@ void EndedJobs::unrefer(Waits& waits) {
     targets_.erase(it);
     // Kept a little longer: somebody else may soon wait for it, too.
     let_go(place_of(entries_, id));
-    if (const auto first = entries_.find(id + 1); first != entries_.end() && first->second.fate.array_id == id) let_go(first);
+    if (const auto first = entries_.find(id + 1);
+        first != entries_.end() && first->second.fate.array_id == id)
+      let_go(first);
   }
   for (const JobId array_id : waits.partners()) {
     auto array = followers_.find(array_id);

@@ -25,7 +25,7 @@ struct JobFate {
   bool started = false;                 // at least once
   bool unasked = false;                 // the controllers are yet to be asked
   JobState state = JobState::kPending;  // its end
-  JobId array_id = 0;                // of its array
+  JobId array_id = 0;                   // of its array
   int64_t start_ms = 0, end_ms = 0;  // 0: not yet, or not known
   friend bool operator==(const JobFate& a, const JobFate& b) {
     return std::tie(a.known, a.alive, a.started, a.unasked, a.state, a.array_id) ==

@@ -197,7 +197,8 @@ void DependencyTracker::follow_partners(JobRecord* record) {
 
 const ArrayIndices* DependencyTracker::indices_of(JobId array_id) const {
   static const auto* const none = new ArrayIndices;
-  if (const auto known = indices_.find(array_id); known != indices_.end()) return known->second.get();
+  if (const auto known = indices_.find(array_id); known != indices_.end())
+    return known->second.get();
   const auto array = arrays_.find(array_id);
   return array != arrays_.end() && array->second.has_no_indices ? none : nullptr;
 }
@@ -220,10 +221,12 @@ std::vector<JobId> DependencyTracker::take_unasked_indices() {
 void DependencyTracker::put_indices(JobId array_id, ArrayIndices indices) {
   unasked_indices_.erase(array_id);
   arrays_[array_id].has_no_indices = indices.empty();
-  if (!indices.empty()) indices_[array_id] = std::make_shared<const ArrayIndices>(std::move(indices));
+  if (!indices.empty())
+    indices_[array_id] = std::make_shared<const ArrayIndices>(std::move(indices));
   judge_followers(array_id);
   JobId end = array_id;  // of the array's own tasks, which may be followers
-  for (auto it = jobs_.lower_bound(array_id); it != jobs_.end() && it->second.array_id == array_id; ++it)
+  for (auto it = jobs_.lower_bound(array_id); it != jobs_.end() && it->second.array_id == array_id;
+       ++it)
     end = it->second.end();
   split_by_partners(array_id, end);
 }
@@ -377,7 +380,7 @@ void DependencyTracker::sweep_arrays() {
   if (arrays_.size() < sweep_at_) return;
   for (auto it = arrays_.begin(); it != arrays_.end();) {
     const bool over = it->second.alive == 0 && ended_.targets().count(it->first) == 0 &&
- ended_.followers().count(it->first) == 0;
+                      ended_.followers().count(it->first) == 0;
     if (over) indices_.erase(it->first);
     it = over ? arrays_.erase(it) : std::next(it);
   }

@@ -12,22 +12,22 @@
 #include "controller/state/operations/commands/orders.h"
 #include "controller/state/operations/commands/submit.h"
 #include "controller/state/operations/jobs/admission/admission.h"
-#include "controller/state/operations/jobs/attempts/after_end.h"
-#include "controller/state/operations/jobs/attempts/attempt_log.h"
-#include "controller/state/operations/jobs/attempts/attempts.h"
 #include "controller/state/operations/jobs/admission/base_release_0_4.h"
 #include "controller/state/operations/jobs/admission/card_types.h"
 #include "controller/state/operations/jobs/admission/dependency_cycles.h"
 #include "controller/state/operations/jobs/admission/enlargement.h"
-#include "controller/state/operations/jobs/steps/failed_tasks.h"
 #include "controller/state/operations/jobs/admission/given_tasks.h"
+#include "controller/state/operations/jobs/admission/total_gpus.h"
+#include "controller/state/operations/jobs/attempts/after_end.h"
+#include "controller/state/operations/jobs/attempts/attempt_log.h"
+#include "controller/state/operations/jobs/attempts/attempts.h"
 #include "controller/state/operations/jobs/attempts/lost_hosts.h"
 #include "controller/state/operations/jobs/attempts/moves.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
 #include "controller/state/operations/jobs/attempts/recovery.h"
-#include "controller/state/operations/jobs/steps/steps.h"
-#include "controller/state/operations/jobs/admission/total_gpus.h"
 #include "controller/state/operations/jobs/attempts/signals.h"
+#include "controller/state/operations/jobs/steps/failed_tasks.h"
+#include "controller/state/operations/jobs/steps/steps.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/operations/site/queues.h"
@@ -447,8 +447,8 @@ Verdict check_room(const Request& request, const Tasks& of) {
   const auto check = action == JobAction::kKill && request.follows(rule::kCancelAtLimit)
                          ? check_cancel_limits
                          : check_limits;
-  return refused_without_why(check(tables, request.command.who, job.spec.user,
-                                   tables.jobs.live().use_of(job, more)));
+  return refused_without_why(
+      check(tables, request.command.who, job.spec.user, tables.jobs.live().use_of(job, more)));
 }
 
 Verdict act_on(const Request& request, const Tasks& of) {

@@ -37,7 +37,8 @@ std::string count_words(uint64_t count) { return absl::StrCat(count); }
 
 // What counts against the limit on bytes.
 uint64_t counted_bytes(const Tables& tables, const JobUse::Use& use) {
-  return use.bytes + (tables.follows(rule::kDependencyMemory) ? use.dependencies * kDependencyBytes : 0);
+  return use.bytes +
+         (tables.follows(rule::kDependencyMemory) ? use.dependencies * kDependencyBytes : 0);
 }
 
 // Refuses when there would be more than the limits of all users together, or of one.
@@ -56,7 +57,8 @@ Result check(const Tables& tables, Counted counted, const std::string& user,
   Result result =
       check_one(kByCount[which], used.records, more.records, limits.jobs, count_words, 1);
   if (result.status != 0) return result;
-  return check_one(kByBytes[which], counted_bytes(tables, used), counted_bytes(tables, more), limits.bytes, size_words, 1U << 20);
+  return check_one(kByBytes[which], counted_bytes(tables, used), counted_bytes(tables, more),
+                   limits.bytes, size_words, 1U << 20);
 }
 
 Result check_use(const Tables& tables, const Identity& who, const std::string& user,
@@ -96,7 +98,8 @@ Result check_cancel_limits(const Tables& tables, const Identity& who, const std:
   const JobUse& live = tables.jobs.live();
   const auto fits = [&](const JobUse::Use& used, const Limits& limits) {
     return (limits.jobs == 0 || (used.records + more.records + 1) / 2 <= limits.jobs) &&
-           (limits.bytes == 0 || (counted_bytes(tables, used) + counted_bytes(tables, more)) / 2 <= limits.bytes);
+           (limits.bytes == 0 ||
+            (counted_bytes(tables, used) + counted_bytes(tables, more)) / 2 <= limits.bytes);
   };
   if ((is_privileged(who) || fits(live.of(user), tables.limits.of(user))) &&
       fits(live.all(), tables.limits.all()))

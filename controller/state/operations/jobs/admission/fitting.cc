@@ -11,8 +11,8 @@
 
 #include "controller/state/operations/jobs/admission/host_search.h"
 #include "controller/state/operations/jobs/admission/racks.h"
-#include "controller/state/operations/jobs/attempts/reasons.h"
 #include "controller/state/operations/jobs/admission/total_gpus.h"
+#include "controller/state/operations/jobs/attempts/reasons.h"
 #include "controller/state/operations/site/possible_hosts.h"
 #include "controller/state/tables/tables.h"
 #include "model/codes/jobs.h"

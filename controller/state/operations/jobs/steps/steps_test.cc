@@ -430,8 +430,9 @@ TEST(StepsWithShares, OneThatNeverWaitsLearnsTheFreeCpus) {
   const JobId first = at_once({2}, {"n2"}).job;
   EXPECT_EQ(c.job(first).state, JobState::kStarting);
   EXPECT_FALSE(c.job(first).spec.step->never_waits);
-  EXPECT_EQ(at_once({1, 1}, {"n1", "n2"}).message,
-            "the step does not fit beside the other steps of job 1; the free CPUs per host are 2,0");
+  EXPECT_EQ(
+      at_once({1, 1}, {"n1", "n2"}).message,
+      "the step does not fit beside the other steps of job 1; the free CPUs per host are 2,0");
   EXPECT_EQ(c.job(at_once({2}, {"n1"}).job).spec.step->number, 1U);
 }
 
