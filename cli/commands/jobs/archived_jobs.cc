@@ -26,6 +26,7 @@ constexpr size_t kNamedArchivedRanges = 10;
 struct ArchivedPart {
   Job first;
   std::vector<uint32_t> indices;
+  std::vector<JobId> ids;
   uint32_t tasks = 0;
 
   std::string text() const {
@@ -46,6 +47,7 @@ std::vector<ArchivedPart> archived_parts(const std::vector<Job>& records) {
     ArchivedPart& part = parts[{id, client::body_hash(request)}];
     if (part.tasks == 0) part.first = record;
     part.tasks += record.tasks;
+    for (uint32_t i = 0; i < record.tasks; ++i) part.ids.push_back(record.id + i);
     for (const uint32_t index : task_indices_of(record)) part.indices.push_back(index);
   }
   std::vector<ArchivedPart> all;
@@ -74,12 +76,28 @@ JobSpec copy_of(JobSpec spec, const JobControl& control) {
     options.cpus_per_gpu = 0;
   }
   spec.hold = control.action == JobAction::kRequeueHold;
-  spec.dependencies.clear();
   spec.body_hash = 0;
   options.admin_comment.clear();
   options.append = true;  // like a later attempt
   spec.options = std::move(options);
   return spec;
+}
+
+// The copies that one command has made, by the ID of each original job, task and array.
+using Copies = std::map<JobId, std::set<JobId>>;
+
+// A copy waits for the copies of its prerequisites. It waits for the others unless they were met.
+std::vector<Dependency> dependencies_of_copy(const Job& original, const Copies& copies) {
+  std::vector<Dependency> kept;
+  for (const Dependency& dependency : original.spec.dependencies) {
+    if (const auto found = copies.find(dependency.job); found != copies.end()) {
+      for (const JobId copy : found->second)
+        kept.push_back({dependency.kind, copy, dependency.delay_s, /*one_task=*/false});
+    } else if (original.starts == 0 || dependency.kind == DependencyKind::kSingleton) {
+      kept.push_back(dependency);
+    }
+  }
+  return kept;
 }
 
 // A user's submission is always their own, so a copy would run the owner's script or environment
@@ -97,7 +115,7 @@ absl::Status check_caller_owns(Session& session, const std::vector<Job>& jobs) {
 
 absl::StatusOr<JobId> resubmit_part(Session& session, const ArchivedPart& part,
                                     const JobControl& control, const std::string& key,
-                                    const NewScript* script) {
+                                    const NewScript* script, const Copies& copies) {
   const std::string what = "cannot resubmit job " + part.text();
   const JobOptions& options = part.first.spec.options;
   if (options.never_again || !options.calendar.empty() || options.launch == Launch::kHold) {
@@ -112,6 +130,7 @@ absl::StatusOr<JobId> resubmit_part(Session& session, const ArchivedPart& part,
         what + ": the history has deleted its script and arguments; submit a new job");
   }
   JobSpec spec = copy_of(whole.spec, control);
+  spec.dependencies = dependencies_of_copy(whole, copies);
   if (whole.deleted == DeletedPart::kEnvironment) {
     ASSIGN_OR_RETURN(const Inheritance own, own_inheritance());
     inherit(own, &spec);
@@ -175,8 +194,11 @@ absl::Status resubmit(Session& session, const std::vector<Job>& archived, const 
                       const std::string& key, std::vector<Resubmission>* made,
                       const NewScript* script) {
   RETURN_IF_ERROR(check_caller_owns(session, archived));
+  Copies copies;
   for (const ArchivedPart& part : archived_parts(archived)) {
-    ASSIGN_OR_RETURN(const JobId id, resubmit_part(session, part, control, key, script));
+    ASSIGN_OR_RETURN(const JobId id, resubmit_part(session, part, control, key, script, copies));
+    for (const JobId original : part.ids) copies[original].insert(id);
+    if (part.first.array_id != 0) copies[part.first.array_id].insert(id);
     made->push_back({id, part.text()});
   }
   return absl::OkStatus();

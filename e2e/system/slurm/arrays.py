@@ -339,6 +339,9 @@ def archived_failures(folder: pathlib.Path) -> None:
     expect(folder, "xce jobs --all --name early >/dev/null", "")
     array = xce_submit(folder, "--hold --array 1-3 -- test -e repaired")
     cases.sh(f"xce release '{array}[1-2]'; xce wait '{array}[1-2]' || true", folder)
+    stage = xce_submit(folder, "--name stage -- sh -c 'test -e repaired && sleep 1 && touch made'")
+    after = xce_submit(folder, f"--name stage --afterok {stage} -- test -e made")
+    cases.sh(f"xce wait {stage} {after} || true", folder)
     filler = base64.b64encode(random.Random(1).randbytes(750_000))
     (folder / "large.sh").write_bytes(b"#!/bin/sh\nexit\n" + filler)
     cases.sh(f"xce submit --wait --array 1-{ARCHIVING_JOBS} -o /dev/null large.sh", folder)
@@ -358,6 +361,9 @@ def archived_failures(folder: pathlib.Path) -> None:
     (copy,) = re.findall(r"Resubmitted \S+ as job (\d+)", said)
     expect(folder, f"xce wait --summary {copy}", f"Array {copy}: 2 completed")
     assert xce_json(folder, f"job {copy}_2")["memory_mb"] == 1024
+    eventually(folder, f"{write}; xce jobs --all --name stage 2>&1 | grep -c KILLED", "0")
+    said = cases.sh(f"xce requeue {stage} {after} --resubmit", folder)
+    cases.sh(f"xce wait {re.findall('as job ([0-9]+)', said)[1]}", folder)
 
 
 ALL = [
