@@ -68,8 +68,8 @@ absl::StatusOr<UserOnHost> from_entry(uint32_t uid, uint32_t gid,
     user.home = found->home;
     user.shell = found->shell;
     if (!find_groups(user.name, found->gid, &user.groups)) return failed("groups", errno);
-    // A peer that vouches for a user cannot give him a group that this host does not. A job with
-    // such a group is refused (job_store.h).
+    // A user gets only the groups that this host knows, whatever a peer claims. A job with
+    // another group is refused (job_store.h).
     if (std::count(user.groups.begin(), user.groups.end(), gid) == 0)
       user.gid = gid = found->gid;
   }

@@ -31,8 +31,8 @@ struct SubmitCommand {
   }
 };
 
-// Fills in the job from the command line, the script and this process's surroundings. What runs
-// inside a job gets that job's environment and directory instead.
+// Fills in the job from the command line, the script and what it inherits from this process.
+// A step gets its job's environment and directory instead.
 absl::Status prepare(const Context& context, SubmitOptions options, Submission* job,
                      bool inside_a_job = false);
 

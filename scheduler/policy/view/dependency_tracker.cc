@@ -147,8 +147,7 @@ void DependencyTracker::fates_changed(JobId first, JobId end) {
   partners_changed(first, end);
 }
 
-// Those who wait for this job, or for the array with this ID, are judged anew if that
-// can matter to them.
+// Evaluates the dependencies on this job or array again, if the change can matter to them.
 void DependencyTracker::fate_changed(JobId id) {
   judge_followers_if_changed(id);
   auto it = ended_.targets().find(id);
