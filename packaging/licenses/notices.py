@@ -39,7 +39,6 @@ COMPILED_IN = {
     "spdlog": [("spdlog", "MIT", "libspdlog-dev"), ("fmt", "MIT", "libfmt-dev")],
     "tomlplusplus": [("toml++", "MIT", "libtomlplusplus-dev")],
     "uv": [("libuv", "MIT", "libuv1-dev")],
-    "xxhash": [("xxHash", "BSD-2-Clause", "libxxhash-dev")],
     "yaml_cpp": [("yaml-cpp", "MIT", "libyaml-cpp-dev")],
 }
 RUNTIME = [
@@ -58,7 +57,6 @@ IN_TOOLCHAIN = {
     "libstdc++6": "libstdcxx",
     "libtomlplusplus-dev": "tomlplusplus",
     "libuv1-dev": "libuv",
-    "libxxhash-dev": "xxhash",
     "libyaml-cpp-dev": "yaml-cpp",
     "nlohmann-json3-dev": "nlohmann_json",
 }
