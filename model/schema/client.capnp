@@ -184,6 +184,11 @@ struct JobLog $model $cxxName("OutputRequest") {
   offset @2 :UInt64;
   limit @3 :UInt32;  # bytes
   waitMs @4 :UInt32;  # with nothing at offset: answer when there is, or the job has ended, at most so much later
+  # Instead of output, the caller wants a file stream (model/files/protocol.h): to a host of the job, or, without a job,
+  # to a host of `queue`.
+  opensStream @5 :Bool $since("0.8") $json("hidden");
+  queue @6 :Text $since("0.8") $json("hidden");  # empty: the default queue
+  triedHosts @7 :List(Text) $since("0.8") $json("hidden");  # the stream must lead to another host
 }
 enum Stream $model {
   stdout @0;
@@ -199,6 +204,9 @@ struct LogChunk $model $cxxName("OutputChunk") {
   eof @4 :Bool;
   message @5 :Text;
   messageCode @6 :Code $since("0.5");
+  # Only in the answer to opensStream.
+  host @7 :Text $since("0.8") $json("hidden");
+  meeting @8 :Text $since("0.8") $json("hidden");  # see model/stream/messages.h
 }
 
 struct DeviceId $model {
@@ -734,6 +742,8 @@ struct JobOptions $model $hasEmpty $outOfLine {
   # The controllers set these two from the job's queue: its memory is not limited, and is not reserved
   softMemory @78 :Bool $since("0.8") $public $worker("queues that do not limit memory") $json("hidden");
   ignoreMemory @79 :Bool $since("0.8") $public $scheduler("queues that ignore memory") $json("hidden");
+  snapshot @80 :Text $since("0.8") $anyDaemon $jsonMax(64)
+      $description("ID of the uploaded snapshot of which the working directory is a copy");
 }
 
 struct JobPart $model {
@@ -2100,6 +2110,11 @@ struct LogQuery $model $cxxName("OutputQuery") {
   offset @3 :UInt64;
   limit @4 :UInt32;  # bytes
   waitMs @5 :UInt32;  # for output that is not there yet
+  # Instead of output, a file stream is wanted, with the rights of this user.
+  opensStream @6 :Bool $since("0.8");
+  user @7 :Text $since("0.8");
+  uid @8 :UInt32 $since("0.8");
+  gid @9 :UInt32 $since("0.8");
 }
 struct SchedulerInfo { epoch @0 :UInt64; clientIdHi @1 :UInt64; clientIdLo @2 :UInt64; name @3 :Text; }
 
