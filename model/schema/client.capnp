@@ -244,6 +244,7 @@ struct Join $model {
   term @14 :UInt64 $since("0.7");  # of a worker or scheduler, set by the primary: its Raft term
   # of a worker: copies of final reports in its outbox. They correct assumed outcomes before a job can restart there
   results @15 :List(Report) $since("0.8");
+  leaseExpired @16 :Bool $since("0.8");  # of a worker: its jobs that can restart are paused
 }
 
 struct HostAttrs $model $outOfLine {
@@ -488,6 +489,7 @@ struct Attempt $model {
       $description("the attempt's GPUs; has fewer entries than gpus if it was truncated");
   gpuUsage @24 :GpuUsage $since("0.5") $public $rare $json("none")
       $description("use of the attempt's GPUs on all its hosts");
+  skippedIds @25 :UInt32 $since("0.8") $public $json("hidden");  # by how much its ID exceeds `number`
 }
 enum StopCause $model { none @0; cancelled @1; preempted @2; requeued @3; hostLost @4; hung @5; timeLimit @6; }
 
@@ -572,6 +574,10 @@ struct AttemptLog $model $hasEmpty $outOfLine {
   leasePausedS @49 :UInt32 $since("0.8") $public $anyDaemon $json("hidden");
   # the hosts that could not start the job since it last ran, oldest first
   failedLaunches @50 :List(FailedLaunch) $since("0.8") $public $rare $json("hidden");
+  # by how much Job.attempt exceeds the number that users see (model/types/attempt_numbers.h)
+  skippedIds @51 :UInt32 $since("0.8") $public $anyDaemon $json("hidden");
+  # of a restored attempt: the lost cluster may have run the job again, if its lease has expired
+  mayBeReplaced @52 :Bool $since("0.8") $public $anyDaemon $json("hidden");
 }
 
 # What few jobs ask for.
@@ -828,6 +834,8 @@ struct Step $model {
   ownTimeLimitS @18 :UInt32 $since("0.6") $public $anyDaemon $json("hidden");
   # of a request: refuse the step if it cannot start at once, and name the free CPUs. It is not stored
   neverWaits @19 :Bool $since("0.8") $public $anyDaemon $json("hidden");
+  # AttemptLog.skippedIds of its job. The controllers fill it in
+  skippedIds @20 :UInt32 $since("0.8") $public $anyDaemon $json("hidden");
 }
 enum StepShare $model {              # of the job's CPUs on its host
   none @0;                    # it shares them with all other steps, and starts at once
@@ -894,7 +902,8 @@ struct Job $model $outOfLine {
       $description("whether an administrator has held the job, so that its owner cannot release it");
   killSignal @18 :UInt32 $public $cxxType("uint8_t")
       $description("signal used to kill the job; 0 means SIGTERM followed by SIGKILL");
-  attempt @6 :UInt32 $public;  # number of its newest dispatch; 0: never dispatched
+  # the ID of its newest dispatch; 0: never dispatched. Users get a count instead (model/types/attempt_numbers.h)
+  attempt @6 :UInt32 $public $description("number of the newest attempt, as in XCE_ATTEMPT; 0 before the first");
   # attempts of which a start was reported (more than one only for requeued jobs)
   starts @17 :UInt32 $public $cxxType("uint16_t");
   allocs @7 :List(Alloc) $public $cxxType("Allocation") $jsonName("allocations")

@@ -63,6 +63,7 @@ constexpr size_t kFields05 = std::is_same_v<T, JobOptions>    ? 60
                              : std::is_same_v<T, Qos>         ? 18  // as in 0.7
                              : std::is_same_v<T, Configuration> ? 10
                              : std::is_same_v<T, HostAttrs>     ? 21
+                             : std::is_same_v<T, Attempt>       ? 25  // as in 0.7
                              : std::is_same_v<T, AttemptLog>    ? 37  // with the two about restores
                                                                 : SIZE_MAX;
 
