@@ -28,8 +28,7 @@ constexpr size_t kMaxFailedCheckBytes = 512;  // a file, a line and a condition
 
 using OpReader = wire::Op::Reader;
 
-static_assert(static_cast<int>(wire::Op::CERTIFICATE_LIST) ==
-                  static_cast<int>(OpCode::kCertificateList),
+static_assert(static_cast<int>(wire::Op::JOB_PREVIEW) == static_cast<int>(OpCode::kJobPreview),
               "OpCode has Op's numbers");
 
 using wire::read;
@@ -57,7 +56,7 @@ absl::Status invalid_request(const CodedText& refusal) {
 
 absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
   Request& request = out->request;
-  if (op.which() > wire::Op::CERTIFICATE_LIST)
+  if (op.which() > wire::Op::JOB_PREVIEW)
     return invalid_request(code::kOperationUnsupported());
   request.ask = static_cast<OpCode>(op.which());
   switch (request.ask) {
@@ -71,6 +70,7 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
       break;
     case OpCode::kJobList: request.what = read<JobFilter>(op.getJobList()); break;
     case OpCode::kJobHist: request.what = read<JobFilter>(op.getJobHist()); break;
+    case OpCode::kJobPreview: request.what = Op(wire::read_control(op.getJobPreview())); break;
     case OpCode::kJobInfo: request.what = uint64_t{op.getJobInfo()}; break;
     case OpCode::kResVal: request.what = text(op.getResVal()); break;
     case OpCode::kSchedAdmin: request.what = text(op.getSchedAdmin()); break;
@@ -153,6 +153,7 @@ struct BodyWriter {
   void operator()(const ConfigPage& from) { wire::write_fields(from, to.initConfig()); }
   void operator()(const WorkloadPage& from) { wire::write_fields(from, to.initWorkload()); }
   void operator()(const LedgerPage& from) { wire::write_fields(from, to.initLedger()); }
+  void operator()(const ChangePreview& from) { wire::write_fields(from, to.initPreview()); }
   void operator()(const AccessInfo& from) { wire::write_fields(from, to.initAccess()); }
   void operator()(const std::vector<ApiToken>& from) {
     wire::write_list(from, to.initTokens(from.size()));

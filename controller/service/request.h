@@ -82,6 +82,7 @@ enum class OpCode : uint16_t {
   kAuditDenial,
   kCertificateCtrl,
   kCertificateList,
+  kJobPreview,
 };
 const char* name_of(OpCode ask);       // "jobSubmit", ...
 constexpr bool is_write(OpCode ask) {  // becomes a command of the replicated log
@@ -94,7 +95,8 @@ constexpr bool is_read(OpCode ask) {  // answered from the state, after a barrie
   return (ask >= OpCode::kJobList && ask <= OpCode::kResVal) || ask == OpCode::kReservationList ||
          ask == OpCode::kLimitList || ask == OpCode::kPolicyList || ask == OpCode::kConfigRead ||
          ask == OpCode::kWorkload || ask == OpCode::kLedger || ask == OpCode::kAccessRead ||
-         ask == OpCode::kTokenList || ask == OpCode::kCertificateList;
+         ask == OpCode::kTokenList || ask == OpCode::kCertificateList ||
+         ask == OpCode::kJobPreview;
 }
 constexpr bool is_one_way(OpCode ask) {  // no reply when all is well
   return ask == OpCode::kNotify || ask == OpCode::kHeartbeat || ask == OpCode::kWakeup ||
@@ -125,7 +127,7 @@ struct Request {
   std::string after;  // of a list of hosts, queues, ...: those behind this name
   size_t bytes = 0;   // as it came
   OpCode ask = OpCode::kNop;
-  // Of writes an Op; of jobList and jobHist a JobFilter; of jobInfo a number; of
+  // Of writes and jobPreview an Op; of jobList and jobHist a JobFilter; of jobInfo a number; of
   // resVal and schedAdmin a text.
   std::variant<std::monostate, Op, JobFilter, uint64_t, std::string, OutputRequest, OutputChunk,
                MemberControl, BackupPosition, EstimateList, Subscription, LedgerQuery, ApiToken,
@@ -144,6 +146,7 @@ struct Request {
   // For the submit filter: the jobs that the request would run again or change, as they are now.
   std::vector<Job> filter_jobs = {};
   uint64_t largest_memory_mb = 0;  // of any host
+  bool has_archived = false;       // JobControl::archived has been filled in
   ClusterVersion release = 0;      // of the connection's hello; 0: it names none
   std::string failed_check = {};   // of a hello's sender; see common/base/check.h
   HostLoad load = {};              // of a worker's hello

@@ -5,6 +5,7 @@
 #include <unordered_map>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
@@ -65,6 +66,13 @@ uint64_t read_umask(const JsonField& field, const JsonRequest& from) {
       std::strtoul(text.c_str(), nullptr, 8) > 0777)
     refuse(field, "must be a mask in octal digits, such as \"022\"");
   return kUmaskGiven | std::strtoul(text.c_str(), nullptr, 8);
+}
+
+uint64_t read_digits(const JsonField& field, const JsonRequest& from) {
+  uint64_t value = 0;
+  if (!absl::SimpleAtoi(from.get<std::string>(), &value))
+    refuse(field, "must be a 64-bit number in decimal digits");
+  return value;
 }
 
 uint64_t read_micros(const JsonField& field, const JsonRequest& from) {
@@ -145,6 +153,7 @@ uint64_t read_number(const JsonField& field, const JsonRequest& from, int64_t le
   if (field.is(kMoment)) return static_cast<uint64_t>(read_time(field, from));
   if (field.is(kStates)) return read_states(field, from);
   if (field.is(kUmask)) return read_umask(field, from);
+  if (field.is(kDigits) && from.is_string()) return read_digits(field, from);
   if (field.is(kLimit) && says_no_limit(from)) return 0;
   if (field.is(kMicros)) return read_micros(field, from);
   if (field.is(kFromOne)) least = 1;

@@ -138,6 +138,7 @@ struct Op {
     auditDenial @51 :AuditDenial $since("0.6");     # of an apiserver, on behalf of the person whom it denied
     certificateCtrl @52 :CertificateCtrl $since("0.7");  # a write; answers `affected`: the records that changed
     certificateList @53 :Void $since("0.7");             # a read, in pages, by serial number
+    jobPreview @54 :JobCtrl $since("0.8");                # a read: what this control would do now
   }
 }
 
@@ -174,6 +175,9 @@ struct JobFilter $model $outOfLine {
   nameContains @17 :Text $since("0.5") $jsonMax(1024) $description("part of the job's name, in any case");
   submittedSinceMs @18 :Int64 $since("0.5");  # submitted at this time or later; 0: any time
   submittedUntilMs @19 :Int64 $since("0.5");  # submitted before this time; 0: any time
+  tags @20 :List(Text) $since("0.8")
+      $description("tags that the job must have, each KEY=VALUE, or KEY for any value");
+  dependent @21 :Bool $since("0.8") $json("hidden");  # only jobs that have dependencies
 }
 
 enum Steps $model { all @0; none @1; only @2; }   # jobs and steps, jobs alone, steps alone
@@ -750,6 +754,10 @@ struct JobOptions $model $hasEmpty $outOfLine {
   ignoreMemory @79 :Bool $since("0.8") $public $scheduler("queues that ignore memory") $json("hidden");
   snapshot @80 :Text $since("0.8") $anyDaemon $jsonMax(64)
       $description("ID of the uploaded snapshot of which the working directory is a copy");
+  # sorted by key; see model/tags/tags.h
+  tags @81 :List(Text) $since("0.8") $public $anyDaemon $json("pairs object")
+      $description("tags by which jobs are grouped, such as {\"run\": \"rna7\"}; a job inherits those of the job that "
+                   "submits it");
 }
 
 struct JobPart $model {
@@ -1359,6 +1367,47 @@ struct JobCtrl $model $cxxName("JobControl") {
   checkpoint @8 :Text $since("0.4");  # of checkpoint: the path
   failure @9 :TaskFailure $since("0.5") $rare $json("hidden");  # of taskFailed, which also needs attempt
   lendCpus @10 :Bool $since("0.5") $json("hidden");  # of an administrator's suspend: other jobs may use the job's CPUs
+  precondition @11 :UInt64 $since("0.8") $json("digits")
+      $description("the digest from a dry run of this request, which then fails if it would do something else; 0: none");
+  # The rest is for a requeue with a precondition: docs/internals/requeues.md.
+  downstream @12 :List(UInt64) $since("0.8") $json("hidden");  # requeued with `ids`, but without the changes
+  replacesArgs @13 :Bool $since("0.8") $json("hidden");
+  args @14 :List(Text) $since("0.8") $json("hidden");
+  script @15 :Data $since("0.8") $json("hidden");  # empty: each job keeps its own
+  environment @16 :List(Text) $since("0.8") $json("hidden");  # the caller's, for jobs whose own the history has deleted
+  # The primary sets these two: the named records that were in the history when this log index had been applied.
+  # A record without a body has that of the one before it.
+  archived @17 :List(Job) $since("0.8") $ownCodec;
+  archivedIndex @18 :UInt64 $since("0.8") $json("hidden");
+}
+
+enum Effect $model {
+  refused @0; unchanged @1; changed @2;
+  cancelled @3;  # a waiting job ends
+  stopped @4;    # a running job ends
+  restarted @5;  # a running job is stopped, and waits again
+  repeated @6;   # a finished job waits again
+  timedOut @7;   # a running job has already used its new time limit
+}
+# What a control would do to one job, or to those tasks of an array that are alike in all but the first three fields.
+struct JobEffect $model {
+  jobId @0 :UInt64 $cxxName("job") $jsonName("job_id") $description("ID of the job, or of the first of the tasks");
+  tasks @1 :UInt32 $description("number of jobs or tasks; refused ones have consecutive IDs");
+  label @2 :Text $description("the job or the first tasks as the commands name them, such as 17 or 20[3-5]");
+  arrayId @3 :UInt64 $json("none") $description("ID of the tasks' array; null if the job is not in an array");
+  name @4 :Text;
+  state @5 :JobState $description("present state of the jobs");
+  effect @6 :Effect
+      $description("refused, unchanged, changed, cancelled (while waiting), stopped (while running), restarted (while "
+                   "running), repeated (after its end), or timed_out (it has already used the new time limit)");
+  downstream @7 :Bool $description("whether the jobs are included only because they depend on the selected ones");
+  message @8 :Text $description("reason for a refusal, or a notice");
+  messageCode @9 :Code;
+}
+struct ChangePreview $model {
+  effects @0 :List(JobEffect) $description("what would happen, with the refusals first");
+  omitted @1 :UInt64 $description("number of further jobs that the list has no room for");
+  digest @2 :UInt64 $json("digits") $description("the precondition for the real request: a number as a decimal string");
 }
 
 enum QueueAction $model { create @0; update @1; remove @2; open @3; close @4; start @5; stop @6; }
@@ -1971,6 +2020,7 @@ struct Body {
     access @23 :AccessInfo $since("0.6");
     tokens @24 :List(ApiToken) $since("0.6");
     certificates @25 :List(CertificateRecord) $since("0.7");
+    preview @26 :ChangePreview $since("0.8");
   }
 }
 

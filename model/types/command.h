@@ -145,6 +145,14 @@ struct JobControl {
   XCE_MEMBERS(JobControl);
 };
 
+struct JobEffect {
+  XCE_MEMBERS(JobEffect);
+};
+
+struct ChangePreview {  // what a JobControl would do
+  XCE_MEMBERS(ChangePreview);
+};
+
 struct QueueControl {
   XCE_MEMBERS(QueueControl);
 };

@@ -21,6 +21,14 @@ bool has_name(const JobSpec& spec, const std::string& name) {
          });
 }
 
+// `wanted` is KEY=VALUE, or KEY for any value.
+bool has_tag(const JobSpec& spec, const std::string& wanted) {
+  const std::vector<std::string>& tags = spec.options->tags;
+  return std::any_of(tags.begin(), tags.end(), [&wanted](const std::string& tag) {
+    return tag == wanted || tag.compare(0, tag.find('='), wanted) == 0;
+  });
+}
+
 }  // namespace
 
 bool matches(const Job& job, const JobFilter& filter) {
@@ -36,6 +44,9 @@ bool matches(const Job& job, const JobFilter& filter) {
   if (filter.since_ms && (job.end_ms == 0 || job.end_ms < filter.since_ms)) return false;
   if (filter.until_ms && (job.end_ms == 0 || job.end_ms >= filter.until_ms)) return false;
   if (!filter.account.empty() && !(job.spec.account == filter.account)) return false;
+  if (filter.dependent && job.spec.dependencies.empty()) return false;
+  for (const std::string& wanted : filter.tags)
+    if (!has_tag(job.spec, wanted)) return false;
   const Step* const step = job.spec.step.get();
   if (filter.steps != Steps::kAll && (filter.steps == Steps::kOnly) != (step != nullptr))
     return false;

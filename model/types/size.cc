@@ -252,7 +252,9 @@ struct OpSize {
   }
   size_t operator()(const JobSpec& spec) const { return encoded_bytes(spec, true); }
   size_t operator()(const JobControl& from) const {
-    return bytes_of(from) + (from.modify_mask != 0 ? encoded_bytes(from.modify, false) : 0);
+    size_t bytes = bytes_of(from) + (from.modify_mask != 0 ? encoded_bytes(from.modify, false) : 0);
+    for (const Job& job : from.archived) bytes += encoded_bytes(job, true);
+    return bytes;
   }
   size_t operator()(const UpdateResvals& from) const { return bytes_of(from.gres); }
   size_t operator()(const HostLost& from) const { return bytes_of(from.name); }

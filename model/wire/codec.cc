@@ -25,11 +25,7 @@ struct OpWriter {
   void operator()(std::monostate) { to.setNop(); }
   void operator()(const xce::Join& join) { write_fields(join, to.initJoin()); }
   void operator()(const xce::JobSpec& spec) { write_spec(spec, Detail::kFull, to.initJobSubmit()); }
-  void operator()(const xce::JobControl& control) {
-    auto b = to.initJobCtrl();
-    write_fields(control, b);
-    if (control.modify_mask != 0) write_fields(control.modify, b.initModify());
-  }
+  void operator()(const xce::JobControl& control) { write_control(control, to.initJobCtrl()); }
   void operator()(const xce::QueueControl& control) { write_fields(control, to.initQueueCtrl()); }
   void operator()(const xce::HostControl& control) { write_fields(control, to.initHostCtrl()); }
   void operator()(const xce::Dispatches& dispatches) {
@@ -211,6 +207,21 @@ xce::Push read_push(Event::Reader from, Index revision) {
   }
 }
 
+void write_control(const xce::JobControl& from, JobCtrl::Builder to) {
+  write_fields(from, to);
+  if (from.modify_mask != 0) write_fields(from.modify, to.initModify());
+  if (from.archived.empty()) return;
+  auto jobs = to.initArchived(static_cast<unsigned>(from.archived.size()));
+  for (unsigned i = 0; i < jobs.size(); ++i) write_job(from.archived[i], Detail::kFull, jobs[i]);
+}
+
+xce::JobControl read_control(JobCtrl::Reader from) {
+  auto control = read<xce::JobControl>(from);
+  if (control.modify_mask != 0) control.modify = read_spec(from.getModify());
+  for (const Job::Reader job : from.getArchived()) control.archived.push_back(read_job(job));
+  return control;
+}
+
 void write_op(const xce::Op& from, Op::Builder to) { std::visit(OpWriter{to}, from); }
 
 xce::Op read_op(Op::Reader from) {
@@ -218,11 +229,7 @@ xce::Op read_op(Op::Reader from) {
     case Op::JOIN: return read<xce::Join>(from.getJoin());
     case Op::JOB_SUBMIT: return read_spec(from.getJobSubmit());
     case Op::RUN_TASK: return read_task(from.getRunTask());
-    case Op::JOB_CTRL: {
-      auto control = read<xce::JobControl>(from.getJobCtrl());
-      if (control.modify_mask != 0) control.modify = read_spec(from.getJobCtrl().getModify());
-      return control;
-    }
+    case Op::JOB_CTRL: return read_control(from.getJobCtrl());
     case Op::QUEUE_CTRL: return read<xce::QueueControl>(from.getQueueCtrl());
     case Op::HOST_CTRL: return read<xce::HostControl>(from.getHostCtrl());
     case Op::JOB_DISPATCH: return read_dispatches(from.getJobDispatch());

@@ -53,6 +53,8 @@ void write_spec(const xce::JobSpec& from, Detail detail, JobSpec::Builder to);
 xce::JobSpec read_spec(JobSpec::Reader from);
 void write_job(const xce::Job& from, Detail detail, Job::Builder to);
 xce::Job read_job(Job::Reader from);
+void write_control(const xce::JobControl& from, JobCtrl::Builder to);
+xce::JobControl read_control(JobCtrl::Reader from);
 void write_event(const xce::Event& from, Detail detail, Event::Builder to);
 // What a controller pushed. Of a kind that is not known: a gap, so that nothing is missed.
 xce::Push read_push(Event::Reader from, Index revision);

@@ -44,6 +44,7 @@ bool may_ask(Role role, OpCode ask, CodedText* why) {
     case OpCode::kBackupRead:
       return only(role == Role::kUser || role == Role::kApiserver, code::kOperationForUsers);
     case OpCode::kPolicyCtrl:
+    case OpCode::kJobPreview:
     case OpCode::kJobCtrl: return only(role != Role::kWorker, code::kOperationNotForWorkers);
     default: return true;
   }
