@@ -28,7 +28,7 @@ constexpr size_t kMaxFailedCheckBytes = 512;  // a file, a line and a condition
 
 using OpReader = wire::Op::Reader;
 
-static_assert(static_cast<int>(wire::Op::JOB_PREVIEW) == static_cast<int>(OpCode::kJobPreview),
+static_assert(static_cast<int>(wire::Op::SERVICE_LIST) == static_cast<int>(OpCode::kServiceList),
               "OpCode has Op's numbers");
 
 using wire::read;
@@ -56,8 +56,7 @@ absl::Status invalid_request(const CodedText& refusal) {
 
 absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
   Request& request = out->request;
-  if (op.which() > wire::Op::JOB_PREVIEW)
-    return invalid_request(code::kOperationUnsupported());
+  if (op.which() > wire::Op::SERVICE_LIST) return invalid_request(code::kOperationUnsupported());
   request.ask = static_cast<OpCode>(op.which());
   switch (request.ask) {
     case OpCode::kTick:
@@ -160,6 +159,9 @@ struct BodyWriter {
   }
   void operator()(const std::vector<CertificateRecord>& from) {
     wire::write_list(from, to.initCertificates(from.size()));
+  }
+  void operator()(const std::vector<ServiceRecord>& from) {
+    wire::write_list(from, to.initServices(from.size()));
   }
   void operator()(const std::vector<int32_t>& from) {
     wire::write_list(from, to.initDispatched(from.size()));

@@ -46,7 +46,7 @@ using Body =
                  Joined, Submitted, AffectedBody, std::vector<int32_t>, std::string, BackupPart,
                  std::vector<Reservation>, std::vector<LimitUse>, std::vector<Policy>, ConfigPage,
                  WorkloadPage, LedgerPage, AccessInfo, std::vector<ApiToken>,
-                 std::vector<CertificateRecord>, ChangePreview>;
+                 std::vector<CertificateRecord>, std::vector<ServiceRecord>, ChangePreview>;
 
 struct Answer {
   ConnId conn = 0;

@@ -83,20 +83,23 @@ enum class OpCode : uint16_t {
   kCertificateCtrl,
   kCertificateList,
   kJobPreview,
+  kServiceCtrl,
+  kServiceList,
 };
 const char* name_of(OpCode ask);       // "jobSubmit", ...
 constexpr bool is_write(OpCode ask) {  // becomes a command of the replicated log
   return (ask >= OpCode::kJoin && ask <= OpCode::kSetPendReason) || ask == OpCode::kNotify ||
          ask == OpCode::kReservationCtrl || ask == OpCode::kLimitCtrl ||
          ask == OpCode::kPolicyCtrl || ask == OpCode::kConfigChange || ask == OpCode::kPoolCtrl ||
-         ask == OpCode::kLedgerCtrl || ask == OpCode::kTokenCtrl || ask == OpCode::kCertificateCtrl;
+         ask == OpCode::kLedgerCtrl || ask == OpCode::kTokenCtrl ||
+         ask == OpCode::kCertificateCtrl || ask == OpCode::kServiceCtrl;
 }
 constexpr bool is_read(OpCode ask) {  // answered from the state, after a barrier
   return (ask >= OpCode::kJobList && ask <= OpCode::kResVal) || ask == OpCode::kReservationList ||
          ask == OpCode::kLimitList || ask == OpCode::kPolicyList || ask == OpCode::kConfigRead ||
          ask == OpCode::kWorkload || ask == OpCode::kLedger || ask == OpCode::kAccessRead ||
          ask == OpCode::kTokenList || ask == OpCode::kCertificateList ||
-         ask == OpCode::kJobPreview;
+         ask == OpCode::kJobPreview || ask == OpCode::kServiceList;
 }
 constexpr bool is_one_way(OpCode ask) {  // no reply when all is well
   return ask == OpCode::kNotify || ask == OpCode::kHeartbeat || ask == OpCode::kWakeup ||

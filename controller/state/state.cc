@@ -114,6 +114,7 @@ struct Operate {
   Result operator()(const PoolControl& op) { return control_pools(context, command, op); }
   Result operator()(const LedgerCorrection& op) { return correct_ledger(context, command, op); }
   Result operator()(const TokenControl& op) { return control_tokens(context, command, op); }
+  Result operator()(const ServiceControl&) { return {}; }
   Result operator()(const CertificateControl& op) {
     return record_certificates(context, command, op);
   }

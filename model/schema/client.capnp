@@ -139,6 +139,8 @@ struct Op {
     certificateCtrl @52 :CertificateCtrl $since("0.7");  # a write; answers `affected`: the records that changed
     certificateList @53 :Void $since("0.7");             # a read, in pages, by serial number
     jobPreview @54 :JobCtrl $since("0.8");                # a read: what this control would do now
+    serviceCtrl @55 :ServiceCtrl $since("0.8");           # a write; answers `affected`
+    serviceList @56 :Void $since("0.8");                  # a read, in pages: those that the caller may see
   }
 }
 
@@ -582,6 +584,8 @@ struct AttemptLog $model $hasEmpty $outOfLine {
   skippedIds @51 :UInt32 $since("0.8") $public $anyDaemon $json("hidden");
   # of a restored attempt: the lost cluster may have run the job again, if its lease has expired
   mayBeReplaced @52 :Bool $since("0.8") $public $anyDaemon $json("hidden");
+  port @53 :UInt16 $since("0.8") $public $anyDaemon $json("none")
+      $description("with free_port: the current attempt's TCP port on its first host; null until it has started");
 }
 
 # What few jobs ask for.
@@ -758,6 +762,15 @@ struct JobOptions $model $hasEmpty $outOfLine {
   tags @81 :List(Text) $since("0.8") $public $anyDaemon $json("pairs object")
       $description("tags by which jobs are grouped, such as {\"run\": \"rna7\"}; a job inherits those of the job that "
                    "submits it");
+  freePort @82 :Bool $since("0.8") $public $worker("free ports")
+      $description("choose a free TCP port on the job's first host, and set PORT to it");
+  service @83 :Text $since("0.8") $public $anyDaemon
+      $description("name of the service of which the job is a replica; set by the controllers");
+  # A submission with definesService creates or updates the service with the job's name. No job has these four.
+  definesService @84 :Bool $since("0.8") $anyDaemon $json("hidden");
+  serviceReplicas @85 :UInt32 $since("0.8") $anyDaemon $json("hidden");  # 0: unchanged, or 1 for a new service
+  serviceReadyPath @86 :Text $since("0.8") $anyDaemon $json("hidden");
+  serviceUsers @87 :List(Text) $since("0.8") $anyDaemon $json("hidden");  # empty: unchanged
 }
 
 struct JobPart $model {
@@ -1773,6 +1786,63 @@ struct CertificateCtrl $model $cxxName("CertificateControl") {
   records @0 :List(CertificateRecord);
 }
 
+# Jobs that are kept running behind one address: docs/guide/services.md.
+struct ServiceRecord $model $outOfLine {
+  name @0 :Text;
+  user @1 :Text $description("the service's owner");
+  label @2 :Text $description("first label of the service's host name; unique in the cluster");
+  revision @3 :UInt32 $description("1 for a new service; each update adds 1");
+  wanted @4 :UInt32 $description("number of replicas that should run");
+  stopping @5 :Bool $description("whether the service is removed once its replicas have ended");
+  allowedUsers @6 :List(Text) $description("users who may call the service, besides its owner");
+  readyPath @7 :Text $description("path that a ready replica answers with success; empty: it only has to listen");
+  account @8 :Text;
+  queue @9 :Text;
+  createdMs @10 :Int64;
+  updatedMs @11 :Int64;
+  crashes @12 :UInt32 $description("number of replicas that have recently failed in a row");
+  retryMs @13 :Int64 $description("end of the latest back-off; no replica is added before this time");
+  reason @14 :Text $description("why the latest replica failed or could not be added; empty if all is well");
+  reasonCode @15 :Code;
+  restarts @16 :UInt64 $description("number of replicas that have ended or been lost since the service was created");
+  replicas @17 :List(ServiceReplica);
+  dueMs @18 :Int64 $json("hidden");  # when the state machine must look at it again; 0: at no particular time
+}
+enum ReplicaPhase $model {
+  starting @0;     # it has not yet been ready
+  ready @1;
+  unready @2;      # it has been ready, and now fails its check
+  retiring @3;     # it gets no new requests, and is stopped when the others have ended
+  stopping @4;
+}
+struct ServiceReplica $model {
+  jobId @0 :UInt64 $cxxName("job") $jsonName("job_id");
+  revision @1 :UInt32 $description("the service's revision when the replica was added");
+  phase @2 :ReplicaPhase $description("starting, ready, unready, retiring or stopping");
+  sinceMs @3 :Int64 $description("when this phase began");
+  busyMs @4 :Int64 $json("hidden");  # while retiring: when an apiserver last had a request in progress on it
+  readyPath @5 :Text;
+  # The others are set only in replies, from the job and its host.
+  jobState @6 :JobState;
+  jobReason @7 :Text $description("explanation of the job's state");
+  host @8 :Text;
+  address @9 :Text $description("address of the host, as its worker reports it");
+  port @10 :UInt16 $json("none");
+}
+enum ServiceAction $model {
+  scale @0; stop @1; allow @2;
+  # Of an apiserver, about one replica:
+  ready @3; unready @4; busy @5;
+}
+struct ServiceCtrl $model $cxxName("ServiceControl") {
+  action @0 :ServiceAction;
+  name @1 :Text $jsonMax(64);
+  user @2 :Text $jsonMax(256) $description("the service's owner; default: the caller");
+  replicas @3 :UInt32;  # of scale
+  allowedUsers @4 :List(Text);  # of allow
+  jobId @5 :UInt64 $cxxName("job") $jsonName("job_id");
+}
+
 struct AuditQuery $model {
   user @0 :Text;  # who acted; "": anybody
   object @1 :Text;  # such as "job 17" or "account lab"; "": any
@@ -1963,6 +2033,7 @@ struct Report $model {
   inNotice @22 :Bool $since("0.7");  # the script may run until AttemptLog.noticeS has passed. Another report follows then
   signals @23 :UInt32 $since("0.8");  # of signalled: the shepherd has the first of Job.signals, up to this number
   leasePausedS @24 :UInt32 $since("0.8");  # of leasePause: the length of all such pauses of the attempt
+  port @25 :UInt16 $since("0.8");  # of start: see AttemptLog
 }
 
 struct BackupRead $model $cxxName("BackupPosition") {
@@ -2021,6 +2092,7 @@ struct Body {
     tokens @24 :List(ApiToken) $since("0.6");
     certificates @25 :List(CertificateRecord) $since("0.7");
     preview @26 :ChangePreview $since("0.8");
+    services @27 :List(ServiceRecord) $since("0.8");
   }
 }
 

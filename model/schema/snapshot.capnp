@@ -29,6 +29,7 @@ struct StateRecord {
     tokens @19 :List(Client.ApiToken) $Client.since("0.6");  # controller/state/tables/token_table.h
     removedWorkers @20 :List(SavedRemovedWorker) $Client.since("0.6");
     certificates @21 :List(Client.CertificateRecord) $Client.since("0.7");
+    service @22 :SavedService $Client.since("0.8");
   }
 }
 
@@ -60,6 +61,7 @@ struct SavedTotals {
   clusterName @24 :Text $Client.since("0.8");
 }
 
+struct SavedService { record @0 :Client.ServiceRecord; spec @1 :Client.JobSpec; }
 struct SavedHost { host @0 :Client.Host; shrunk @1 :Bool; holder @2 :UInt64; }
 struct SavedOutbox { host @0 :Text; seq @1 :UInt64; }
 struct SavedRemovedWorker { host @0 :Text; instance @1 :UInt64; }

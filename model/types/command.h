@@ -16,6 +16,7 @@
 #include "model/types/members.h"
 #include "model/types/out_of_line.h"
 #include "model/types/policy.h"
+#include "model/types/service.h"
 #include "model/types/types.h"
 
 namespace xce {
@@ -238,7 +239,7 @@ struct HostLost {
 using Op = std::variant<std::monostate, Join, JobSpec, JobControl, QueueControl, HostControl,
                         Dispatches, PendReasons, Notify, UpdateResvals, Tick, HostLost,
                         ReservationControl, LimitControl, PolicyControl, ConfigChange, PoolControl,
-                        LedgerCorrection, TokenControl, CertificateControl>;
+                        LedgerCorrection, TokenControl, CertificateControl, ServiceControl>;
 
 struct Command {
   ClientId client;

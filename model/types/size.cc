@@ -304,6 +304,7 @@ size_t encoded_bytes(const Configuration& from) { return bytes_of(from); }
 size_t encoded_bytes(const User& user) { return bytes_of(user); }
 size_t encoded_bytes(const LimitUse& use) { return bytes_of(use); }
 size_t encoded_bytes(const ApiToken& token) { return bytes_of(token); }
+size_t encoded_bytes(const ServiceRecord& service) { return bytes_of(service); }
 size_t encoded_bytes(const LedgerPage& page) { return bytes_of(page); }
 size_t encoded_bytes(const Result& result) { return bytes_of(result); }
 

@@ -27,6 +27,7 @@ size_t encoded_bytes(const Configuration& configuration);
 size_t encoded_bytes(const User& user);
 size_t encoded_bytes(const LimitUse& use);
 size_t encoded_bytes(const ApiToken& token);
+size_t encoded_bytes(const ServiceRecord& service);
 size_t encoded_bytes(const LedgerPage& page);
 size_t encoded_bytes(const Event& event, bool full);
 size_t encoded_bytes(const Result& result);

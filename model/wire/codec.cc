@@ -49,6 +49,7 @@ struct OpWriter {
   void operator()(const xce::PoolControl& control) { write_fields(control, to.initPoolCtrl()); }
   void operator()(const xce::LedgerCorrection& from) { write_fields(from, to.initLedgerCtrl()); }
   void operator()(const xce::TokenControl& from) { write_fields(from, to.initTokenCtrl()); }
+  void operator()(const xce::ServiceControl& from) { write_fields(from, to.initServiceCtrl()); }
   void operator()(const xce::CertificateControl& from) {
     write_fields(from, to.initCertificateCtrl());
   }
@@ -249,6 +250,7 @@ xce::Op read_op(Op::Reader from) {
     case Op::POOL_CTRL: return read<xce::PoolControl>(from.getPoolCtrl());
     case Op::LEDGER_CTRL: return read<xce::LedgerCorrection>(from.getLedgerCtrl());
     case Op::TOKEN_CTRL: return read<xce::TokenControl>(from.getTokenCtrl());
+    case Op::SERVICE_CTRL: return read<xce::ServiceControl>(from.getServiceCtrl());
     case Op::CERTIFICATE_CTRL: return read<xce::CertificateControl>(from.getCertificateCtrl());
     default: return std::monostate{};
   }

@@ -99,6 +99,9 @@ TEST(Fields, OfEachWriteAreListed) {
   expect_listed<xce::PoolControl, PoolCtrl>({"items"});  // too deep for Filler: see below
   expect_listed<xce::LedgerCorrection, LedgerCorrection>();
   expect_listed<xce::TokenControl, TokenCtrl>();
+  expect_listed<xce::ServiceControl, ServiceCtrl>();
+  expect_listed<xce::ServiceRecord, ServiceRecord>();
+  expect_listed<xce::ServiceReplica, ServiceReplica>();
   expect_listed<xce::CertificateControl, CertificateCtrl>();
   expect_listed<xce::UsageChange, UsageChange>();
   expect_listed<xce::InstanceChange, InstanceChange>();

@@ -276,6 +276,18 @@ struct Deed {
     line.add("revoked_count", revoked.size());
     return result.status != 0 || result.count != 0;
   }
+  bool operator()(const ServiceControl& control) {
+    static constexpr const char* kWords[] = {"scale service", "stop service", "share service"};
+    if (control.action > ServiceAction::kAllow) return false;  // an observation
+    line.add("what", word_of(control.action, kWords));
+    line.add("name", control.name);
+    objects.push_back("service " + control.name);
+    if (!control.user.empty()) line.add("for_user", control.user);
+    if (control.action == ServiceAction::kScale) line.add("replicas", control.replicas);
+    if (control.action == ServiceAction::kAllow)
+      line.add("users", absl::StrJoin(control.allowed_users, ","));
+    return true;
+  }
   bool operator()(const Join& join) {
     line.add("what", "join");
     return join.role != Role::kUser || result.status != 0;

@@ -34,6 +34,8 @@ bool may_ask(Role role, OpCode ask, CodedText* why) {
     case OpCode::kTokenList:
     case OpCode::kCertificateCtrl:
     case OpCode::kCertificateList:
+    case OpCode::kServiceCtrl:
+    case OpCode::kServiceList:
     case OpCode::kAccessRead:
     case OpCode::kAuditRead:
     case OpCode::kConfigChange:

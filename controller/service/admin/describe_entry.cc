@@ -43,6 +43,7 @@ struct Words {
   std::string operator()(const PoolControl&) const { return "a change of the hosts of pools"; }
   std::string operator()(const LedgerCorrection&) const { return "a correction of the ledger"; }
   std::string operator()(const TokenControl&) const { return "a change of tokens"; }
+  std::string operator()(const ServiceControl&) const { return "a change of a service"; }
   std::string operator()(const CertificateControl&) const { return "a record of certificates"; }
 };
 

@@ -84,6 +84,7 @@ struct Records {
     return 1 + op.changes.size() * state.ledger().meters().size() / kLooksARecord;
   }
   uint64_t operator()(const Notify& op) const { return op.items.size(); }
+  uint64_t operator()(const ServiceControl& op) const { return 1 + op.replicas; }
   uint64_t operator()(const CertificateControl& op) const { return op.records.size(); }
   uint64_t operator()(const TokenControl&) const {
     return 1 + state.tokens().size() / kLooksARecord;

@@ -78,6 +78,7 @@ void fill_result(OpCode ask, const Result& result, uint64_t term, Answer* answer
     case OpCode::kJobCtrl:
     case OpCode::kLedgerCtrl:
     case OpCode::kTokenCtrl:
+    case OpCode::kServiceCtrl:
     case OpCode::kCertificateCtrl:
     case OpCode::kSetPendReason:
       if (ok) answer->body = AffectedBody{result.count};
