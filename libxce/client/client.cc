@@ -43,7 +43,7 @@ bool is_hidden_from_c(const xce::Push& push) {
   const auto* const event = std::get_if<xce::Event>(&push);
   const auto* const removed = std::get_if<xce::PolicyRemoved>(event);
   const auto* const policy = removed != nullptr ? &removed->policy : std::get_if<xce::Policy>(event);
-  return policy != nullptr && is_about_hosts(policy->kind);
+  return policy != nullptr && !is_accounting(policy->kind);
 }
 
 int refused(const xce::CodedText& why) {

@@ -130,7 +130,7 @@ int xcecli_policylist(xcecli_ctx_t ctx, xce_policy_t** out, size_t* n) {
     const int rc = policies(of, all);
     // xce_policy_t cannot hold the topology or a pool.
     all->erase(std::remove_if(all->begin(), all->end(),
-                              [](const xce::Policy& one) { return is_about_hosts(one.kind); }),
+                              [](const xce::Policy& one) { return !is_accounting(one.kind); }),
                all->end());
     return rc;
   });

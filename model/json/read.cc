@@ -296,6 +296,12 @@ PolicyControl read_policy_control(const JsonRequest& from) {
       policy.topology = std::move(topology);
       break;
     }
+    case PolicyKind::kScheduling: {
+      Scheduling scheduling;
+      in.read_fields(&scheduling);
+      policy.scheduling = std::move(scheduling);
+      break;
+    }
     case PolicyKind::kPool: {
       Pool pool;
       in.read_fields(&pool);

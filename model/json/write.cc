@@ -147,6 +147,7 @@ Json json_of(const Policy& policy) {
     case PolicyKind::kLicense: write_fields(policy.license, &out); break;
     case PolicyKind::kTopology: write_fields(policy.topology.get(), &out); break;
     case PolicyKind::kPool: write_fields(policy.pool.get(), &out); break;
+    case PolicyKind::kScheduling: write_fields(policy.scheduling.get(), &out); break;
   }
   append(&out, "modify_index", policy.modify_index);
   return out;

@@ -1674,7 +1674,26 @@ struct HostWeight $model {  # it may name hosts that have not joined
   hosts @0 :Text $description("names of the hosts, such as \"big[1-4]\"");
   weight @1 :UInt32 $description("jobs prefer hosts with a lower weight; the default is 1");
 }
-enum PolicyKind $model { association @0; qos @1; license @2; topology @3 $since("0.5"); pool @4 $since("0.5"); }
+# How schedulers order jobs. A cluster has at most one, and otherwise uses the defaults of model/configuration/scheduling.h.
+struct Scheduling $model $hasEmpty {
+  backfill @0 :Text $description("backfill policy: none, easy, shortest or conservative");
+  fairShareHalfLifeS @1 :UInt32 $description("half-life of fair-share usage; 0 turns fair share off");
+  smallestFirst @2 :Bool $description("whether jobs that are expected to use the least go first among equals");
+  overdueAfterS @3 :UInt32
+      $description("longest time for which later jobs may use a job's part of a limit, or pass it for their size");
+  priorityWeightAge @4 :UInt32 $description("weight of the time that a job has waited");
+  priorityWeightSize @5 :UInt32 $description("weight of a job's hosts and CPUs");
+  priorityWeightFairShare @6 :UInt32 $description("weight of the fair share of a job's user");
+  priorityWeightQos @7 :UInt32 $description("weight of the priority of a job's QOS");
+  priorityWeightQueue @8 :UInt32 $description("weight of the priority factor of a job's queue");
+  priorityMaxAgeS @9 :UInt32 $description("wait after which a job has the full weight of age");
+  priorityFavorSmall @10 :Bool $description("whether small jobs get the weight of size instead of large ones");
+  deadDependencies @11 :Text
+      $description("what happens to a job whose dependency can never be met: end, or wait");
+}
+enum PolicyKind $model {
+  association @0; qos @1; license @2; topology @3 $since("0.5"); pool @4 $since("0.5"); scheduling @5 $since("0.8");
+}
 struct Policy $model $outOfLine {  # one of these
   kind @0 :PolicyKind;
   association @1 :Association;
@@ -1683,6 +1702,7 @@ struct Policy $model $outOfLine {  # one of these
   modifyIndex @4 :UInt64;  # of a change: refused when the record has changed since this one; 0: changed in any case
   topology @5 :Topology $since("0.5") $rare;
   pool @6 :Pool $since("0.5") $scheduler("pools") $rare;
+  scheduling @7 :Scheduling $since("0.8") $scheduler("stored scheduling settings") $rare;
 }
 struct PolicyCtrl $model $cxxName("PolicyControl") {
   remove @0 :Bool;  # else the record is made, or takes the place of the one there
@@ -1712,6 +1732,7 @@ struct Configuration $model $outOfLine {
   # in a change: hosts that it does not name keep their weights, and removed ones get the default
   hostWeights @12 :List(HostWeight) $since("0.7") $scheduler("host weights") $rare;
   clusterName @13 :Text $since("0.8") $anyDaemon $description("see Cluster; empty: unchanged");
+  scheduling @14 :Scheduling $since("0.8") $scheduler("stored scheduling settings") $rare $json("none");
 }
 struct ConfigPage $model {
   configuration @0 :Configuration;

@@ -12,6 +12,7 @@ std::string key_of(const Policy& policy) {
     case PolicyKind::kLicense: return "license " + policy.license.name;
     case PolicyKind::kTopology: return "topology";
     case PolicyKind::kPool: return "pool " + policy.pool->name;
+    case PolicyKind::kScheduling: return "scheduling";
   }
   return "";
 }

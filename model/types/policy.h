@@ -43,16 +43,21 @@ struct License {
   XCE_MEMBERS(License);
 };
 
-struct Policy {  // one of the five
+struct Scheduling {  // see model/configuration/scheduling.h
+  XCE_MEMBERS(Scheduling);
+};
+
+struct Policy {  // one of the kinds
   XCE_MEMBERS(Policy);
 };
 
 // Tells it from every other one, and orders them: "account lab", "account lab user ann", "license
-// matlab", "pool gpu", "qos high", "topology".
+// matlab", "pool gpu", "qos high", "scheduling", "topology".
 std::string key_of(const Policy& policy);
 
-// Whether the record is about hosts. Releases before 0.5 and the C API cannot represent these.
-constexpr bool is_about_hosts(PolicyKind kind) { return kind >= PolicyKind::kTopology; }
+// Whether the record is an account, a user, a QOS or a license. Releases before 0.5 and the C API
+// can represent only these.
+constexpr bool is_accounting(PolicyKind kind) { return kind < PolicyKind::kTopology; }
 
 }  // namespace xce
 

@@ -187,6 +187,9 @@ class Size {
   void add(const Rare<Topology>& topology) {
     if (!topology.empty()) add(topology.get());
   }
+  void add(const Rare<Scheduling>& scheduling) {
+    if (!scheduling.empty()) add(scheduling.get());
+  }
   void add(const Rare<Bearer>& bearer) {
     if (!bearer.empty()) add(bearer.get());
   }

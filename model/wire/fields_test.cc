@@ -57,6 +57,7 @@ TEST(Fields, OfEachStructAreListed) {
   expect_listed<xce::GpuDevice, GpuDevice>();
   expect_listed<xce::GpuUsage, GpuUsage>();
   expect_listed<xce::Topology, Topology>();
+  expect_listed<xce::Scheduling, Scheduling>();
   expect_listed<xce::Pool, Pool>();
   expect_listed<xce::PoolStatus, PoolStatus>();
   expect_listed<xce::Instance, Instance>();

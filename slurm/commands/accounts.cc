@@ -326,7 +326,7 @@ absl::Status check_selectors(const AccountRequest& request, AccountChange change
 
 AccountTable::AccountTable(const std::vector<Policy>& all) {
   for (const Policy& policy : all) {
-    if (is_about_hosts(policy.kind)) continue;
+    if (!is_accounting(policy.kind)) continue;
     all_.emplace(key_of(policy), policy);
     if (policy.association.is_default)
       default_accounts_[policy.association.user] = policy.association.account;

@@ -71,7 +71,7 @@ struct Records {
     return 1 + std::min<uint64_t>(looks_for(state, op) / kLooksARecord, kRecordsOfLongCommand);
   }
   uint64_t operator()(const PolicyControl& op) const {
-    return is_about_hosts(op.policy.kind) ? kRecordsOfLongCommand : 1;
+    return is_accounting(op.policy.kind) ? 1 : kRecordsOfLongCommand;
   }
   uint64_t operator()(const ConfigChange&) const { return kRecordsOfLongCommand; }
   uint64_t operator()(const HostControl& op) const {

@@ -112,6 +112,7 @@ void SiteRules::put_policy(const Policy& policy) {
       qos_changed_ = qos_changed_ || !same_rank;
       break;
     case PolicyKind::kLicense: licenses_changed_ = true; break;
+    case PolicyKind::kScheduling: break;  // the pipeline applies it
     case PolicyKind::kTopology: hosts_.set_block_sizes(policy.topology->block_sizes); break;
     case PolicyKind::kPool: {
       if (same_hosts && old_price_micros == policy.pool->price_micros) break;
@@ -144,6 +145,7 @@ void SiteRules::remove_policy(const Policy& policy, Index revision) {
       qos_changed_ = true;
       break;
     case PolicyKind::kLicense: licenses_changed_ = true; break;
+    case PolicyKind::kScheduling: break;  // the pipeline applies it
     case PolicyKind::kTopology: hosts_.set_block_sizes({}); break;
     case PolicyKind::kPool:
       hosts_.set_price(pool_hosts_[policy.pool->name], 0);

@@ -148,7 +148,7 @@ class ChangeCheck {
     };
     for (const auto& [key, policy] : tables_.policies.all()) {
       tables_.count_progress();
-      if (!is_about_hosts(policy.kind) && policy.association.user.empty() && keeps(key))
+      if (is_accounting(policy.kind) && policy.association.user.empty() && keeps(key))
         put(policy);
     }
     for (const Association& association : change_.put.associations)

@@ -235,6 +235,7 @@ Result check_policy(const Tables& tables, const PolicyTable& policies, const Pol
     case PolicyKind::kLicense:
       if (!is_qualified_name(policy.license.name)) return refuse(code::kInvalidLicenseName());
       return {};
+    case PolicyKind::kScheduling: break;
     case PolicyKind::kTopology:
     case PolicyKind::kPool: {
       const CodedText why =
