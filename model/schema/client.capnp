@@ -1964,6 +1964,8 @@ struct Dispatch $model {
   # with jobVersion: the highest modifyIndex of the queues and policies that it knew
   rulesIndex @4 :UInt64 $since("0.5");
   queue @5 :Text $since("0.5");  # one of JobOptions.queues, in which the job starts; empty: the job's queue
+  # lowers the job's time limit, but not below JobOptions.minTimeS; 0: the job keeps its limit
+  timeLimitS @6 :UInt32 $since("0.8");
 }
 struct Eviction $model {  # a running job is stopped and waits again
   jobId @0 :UInt64 $cxxName("job");

@@ -93,6 +93,11 @@ bool has_joined_primary(const Host& host, uint64_t term) {
   return term == 0 || host.joined_term == term;
 }
 
+bool accepts_time_limit(const JobSpec& spec, uint32_t limit_s) {
+  return spec.options->min_time_s != 0 && limit_s >= spec.options->min_time_s &&
+         (spec.time_limit_s == 0 || limit_s <= spec.time_limit_s);
+}
+
 int place_one(ApplyContext& context, const Dispatch& item, uint64_t term) {
   const Job* job = context.tables.jobs.find(item.job);
   if (!job) return E_XCE_NOENT;
@@ -109,6 +114,11 @@ int place_one(ApplyContext& context, const Dispatch& item, uint64_t term) {
   if (moved && leave_unless_admitted(context, item.job, chosen)) return E_XCE_STALE;
   if (job->spec.step || !has_shape(item.allocs, job->spec)) return E_XCE_INVALID;
   if (withhold_without_access(context, item.job, chosen)) return E_XCE_STALE;
+  if (item.time_limit_s != 0) {
+    if (!accepts_time_limit(job->spec, item.time_limit_s)) return E_XCE_INVALID;
+    if (!moved) job = &moved.emplace(*job);
+    moved->spec.time_limit_s = item.time_limit_s;
+  }
   const auto queue = context.tables.queues.find(job->spec.queue);
   if (queue != context.tables.queues.end() && !queue->second.active) return E_XCE_STALE;
   if (fit::has_part_queues(job->spec) && !part_queues_permit_start(context, item.job))
