@@ -1387,6 +1387,7 @@ struct JobCtrl $model $cxxName("JobControl") {
   replacesArgs @13 :Bool $since("0.8") $json("hidden");
   args @14 :List(Text) $since("0.8") $json("hidden");
   script @15 :Data $since("0.8") $json("hidden");  # empty: each job keeps its own
+  variables @19 :List(Text) $since("0.8") $json("hidden");  # KEY=VALUE, to be set
   environment @16 :List(Text) $since("0.8") $json("hidden");  # the caller's, for jobs whose own the history has deleted
   # The primary sets these two: the named records that were in the history when this log index had been applied.
   # A record without a body has that of the one before it.
