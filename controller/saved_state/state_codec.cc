@@ -365,6 +365,8 @@ class Decoder {
         each(std::array{from.getMeter()}, "the charge of a running job",
              [&](auto meter) { read_meter(meter, &to_); });
         break;
+      case wire::StateRecord::TALLY:
+      case wire::StateRecord::HOST_PERIODS: break;
       case wire::StateRecord::LIMITS:
         each(from.getLimits(), "the limits of a user",
              [&](auto limit) { to_.limit(wire::read<LimitControl>(limit)); });

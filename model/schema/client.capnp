@@ -1888,6 +1888,9 @@ struct WorkloadRow $model {
   gpus @6 :UInt64;
   memoryMb @7 :UInt64;
   oldestMs @8 :Int64;  # of waiting jobs: the earliest time at which one of them began to wait
+  # Over the newest interval of each job's GpuUsage, in thousandths of a GPU:
+  measuredMilliGpus @9 :UInt64 $since("0.8");  # those whose utilization is known
+  busyMilliGpus @10 :UInt64 $since("0.8");  # the same, multiplied by their utilization
 }
 # How long jobs waited until they were dispatched: a histogram that only grows while WorkloadPage.epoch stays the same.
 struct StartWaits $model {
@@ -1911,6 +1914,44 @@ struct LedgerQuery $model {
   queue @3 :Text;  # "": all
   halfLifeS @4 :UInt32;  # for fair share: `used` decays, and omits usage before a reset; 0: the exact sums
   corrections @5 :Bool $since("0.6");  # list the corrections that were made in the period, instead of rows
+  book @6 :LedgerBook $since("0.8");  # any other than usage ignores the four fields above
+  # Of efficiency and losses. Empty: all
+  accounts @7 :List(Text) $since("0.8");
+  users @8 :List(Text) $since("0.8");
+  queues @9 :List(Text) $since("0.8");  # also of capacity
+  hosts @10 :Text $since("0.8");  # of hostLosses and hostPeriods, such as "n[1-3]"; "": all
+  onlyOutages @11 :Bool $since("0.8");  # of hostPeriods: omit the times in which a host was up
+  stepS @12 :UInt32 $since("0.8");  # also divide the period into intervals of at least this length; 0: do not
+}
+# The parts of the ledger: docs/internals/ledger.md. model/report/tallies.h names their keys and amounts.
+enum LedgerBook $model { usage @0; capacity @1; efficiency @2; losses @3; hostLosses @4; hostPeriods @5; }
+struct TallyRow $model {
+  key @0 :List(Text);
+  amounts @1 :List(TimeUsed);
+}
+struct TallyInterval $model {  # the sums of a page's rows within a part of the period
+  sinceMs @0 :Int64;
+  untilMs @1 :Int64;
+  amounts @2 :List(TimeUsed);
+}
+enum HostCondition $model { up @0; drained @1; down @2; rebooting @3; starting @4; stopping @5; }
+# A time in which a host kept its condition, its reason and its size.
+struct HostPeriod $model {
+  host @0 :Text;
+  condition @1 :HostCondition
+      $description("up, drained, down or rebooting; for a pool's host also starting or stopping");
+  startMs @2 :Int64;
+  endMs @3 :Int64 $description("null if the host is still in this condition");
+  reason @4 :Text;
+  reasonCode @5 :Code;
+  user @6 :Text $description("user who drained or rebooted the host; empty if XCE did");
+  uid @7 :UInt32;
+  pool @8 :Text $description("pool to which the host belonged; empty if none");
+  cpus @9 :UInt32;
+  memoryMb @10 :UInt64;
+  gpus @11 :UInt32;
+  drained @12 :Bool $description("whether the host was drained, whatever its condition");
+  earlierDeleted @13 :Bool $description("whether the host's earlier periods have been deleted");
 }
 # a resource as in LedgerRow; negative: a credit
 struct UsageChange $model {
@@ -1953,6 +1994,11 @@ struct LedgerPage $model {
   beganMs @3 :Int64;  # attempts that ended before this time are only in the job history; 0: there are none
   nowMs @4 :Int64;
   corrections @5 :List(LedgerCorrection) $since("0.6");  # oldest first; see LedgerQuery
+  # Of the other books:
+  tallies @6 :List(TallyRow) $since("0.8");
+  intervals @7 :List(TallyInterval) $since("0.8");
+  periods @8 :List(HostPeriod) $since("0.8");  # by host, then oldest first
+  recordedSinceMs @9 :Int64 $since("0.8");  # the book has nothing, or not everything, from before this time
 }
 
 struct RunTask { jobId @0 :UInt64; args @1 :List(Text); }   # as jobSubmit of a step on the job's first host
@@ -2218,6 +2264,7 @@ struct ClusterStatus $model $outOfLine {
   # the cluster's, "0.2": see docs/internals/storage.md
   version @21 :Text $description("cluster version; every controller must run this release or a newer one");
   clusterName @28 :Text $since("0.8") $description("name that the Slurm commands report and accept; empty: xce");
+  lastBackupMs @29 :Int64 $since("0.8") $description("time at which the last backup was read to its end; null if none was");
 }
 struct Alarm $model {  # a condition that needs an administrator
   message @0 :Text $description("what is wrong");

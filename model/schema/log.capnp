@@ -13,6 +13,7 @@ struct Entry {
   clusterId @5 :UInt64 $Client.since("0.6");  # the cluster's ID from this entry on; 0: unchanged
   initialCompatibility @6 :Client.Compatibility $Client.since("0.6");  # if this entry raises the version to 0.6; unset: by the version before
   initialBaseRelease @7 :Client.BaseRelease $Client.since("0.7");  # likewise, if it raises the version to 0.7
+  backupTaken @8 :Bool $Client.since("0.8");  # a client has just read a backup to its end
 }
 
 struct Command {

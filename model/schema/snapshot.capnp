@@ -30,6 +30,8 @@ struct StateRecord {
     removedWorkers @20 :List(SavedRemovedWorker) $Client.since("0.6");
     certificates @21 :List(Client.CertificateRecord) $Client.since("0.7");
     service @22 :SavedService $Client.since("0.8");
+    tally @23 :SavedTally $Client.since("0.8");
+    hostPeriods @24 :List(Client.HostPeriod) $Client.since("0.8");  # of one host, oldest first
   }
 }
 
@@ -59,6 +61,8 @@ struct SavedTotals {
   earlierBaseRelease @22 :Client.BaseRelease $Client.since("0.7");
   hostWeights @23 :List(Client.HostWeight) $Client.since("0.7");
   clusterName @24 :Text $Client.since("0.8");
+  books @25 :SavedBooksHead $Client.since("0.8");
+  lastBackupMs @26 :Int64 $Client.since("0.8");
 }
 
 struct SavedService { record @0 :Client.ServiceRecord; spec @1 :Client.JobSpec; }
@@ -101,6 +105,15 @@ struct SavedLedgerPoint { first @0 :UInt32; last @1 :UInt32; change @2 :UInt64; 
 struct SavedLedgerSeries { points @0 :List(SavedLedgerPoint); }
 struct SavedLedgerLine { key @0 :SavedLedgerKey; gpuTypes @1 :List(Text); columns @2 :List(SavedLedgerSeries); reset @3 :UInt32; }
 struct SavedLedgerSpan { from @0 :UInt32; to @1 :UInt32; }
+struct SavedTallyKey { book @0 :Client.LedgerBook; names @1 :List(Text); }
+struct SavedTally { key @0 :SavedTallyKey; names @1 :List(Text); columns @2 :List(SavedLedgerSeries); }
+struct SavedBooksHead {
+  began @0 :UInt32;
+  recordedUntil @1 :UInt32;
+  keptFrom @2 :List(UInt32);
+  nextKey @3 :SavedTallyKey;
+  periodsDeletedUntilMs @4 :Int64;
+}
 struct SavedMeter {
   job @0 :UInt64;
   key @1 :SavedLedgerKey;

@@ -278,6 +278,7 @@ struct Entry {
   uint64_t cluster_id = 0;  // the cluster's ID from this entry on; 0: unchanged
   Compatibility initial_compatibility = Compatibility::kUnset;  // see log.capnp
   BaseRelease initial_base_release = BaseRelease::kUnset;
+  bool backup_taken = false;  // see log.capnp
 };
 
 // What a command came to. Replicated, and kept for replays.

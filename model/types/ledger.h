@@ -27,6 +27,18 @@ struct LedgerRow {
   XCE_MEMBERS(LedgerRow);
 };
 
+struct TallyRow {
+  XCE_MEMBERS(TallyRow);
+};
+
+struct TallyInterval {
+  XCE_MEMBERS(TallyInterval);
+};
+
+struct HostPeriod {
+  XCE_MEMBERS(HostPeriod);
+};
+
 struct LedgerPage {
   XCE_MEMBERS(LedgerPage);
 };

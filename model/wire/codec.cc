@@ -267,6 +267,7 @@ std::string encode_entry(const xce::Entry& entry) {
   root.setClusterId(entry.cluster_id);
   root.setInitialCompatibility(static_cast<Compatibility>(entry.initial_compatibility));
   root.setInitialBaseRelease(static_cast<BaseRelease>(entry.initial_base_release));
+  root.setBackupTaken(entry.backup_taken);
   auto commands = root.initCommands(entry.commands.size());
   for (size_t i = 0; i < entry.commands.size(); ++i) {
     const xce::Command& from = entry.commands[i];
@@ -289,6 +290,7 @@ xce::Entry decode_entry(std::string_view bytes) {
     entry.clock_offset_ms = possible_time(root.getClockOffsetMs());
     entry.serving_since_ms = possible_time(root.getServingSinceMs());
     entry.cluster_id = root.getClusterId();
+    entry.backup_taken = root.getBackupTaken();
     read_value(root.getInitialCompatibility(), &entry.initial_compatibility, "compatibility");
     read_value(root.getInitialBaseRelease(), &entry.initial_base_release, "base release");
     entry.commands.reserve(bounded(root.getCommands(), kMostItems<xce::JobSpec>, "commands"));
