@@ -47,6 +47,7 @@ struct JsonCall {
   xcecli_ctx_t ctx;  // null: the request is only checked
   const JsonRequest request;
   Json answer = Json::object();
+  std::string text = "";  // the answer, if the operation has written it out itself
 };
 
 // ---- reads --------------------------------------------------------------------------------------
@@ -144,12 +145,16 @@ int job_list(JsonCall* call, AskForJobs ask) {
                        : sorted_jobs(sorting, query.filter, kSortWithin, read, &sorted);
   if (rc < 0 || call->ctx == nullptr) return rc;
   if (!sorted.next.empty()) call->answer["next_page_token"] = sorted.next;
-  Json& rows = call->answer["jobs"] = Json::array();
-  for (const Job& job : page.jobs) rows.push_back(json_of(job, query.filter.full));
   call->answer["total"] = page.total;
   if (page.deleted_until_ms != 0) call->answer["deleted_until_ms"] = page.deleted_until_ms;
   call->answer["next_after_id"] = page.next_after_id;
   call->answer["revision"] = page.revision;
+  call->text = "{\"jobs\":[";
+  for (const Job& job : page.jobs) {
+    if (&job != &page.jobs.front()) call->text += ',';
+    append_json_text(job, query.filter.full, &call->text);
+  }
+  absl::StrAppend(&call->text, "],", json_text(call->answer).substr(1));
   return 0;
 }
 
@@ -424,13 +429,14 @@ const struct {
      }},
 };
 
-int give(const Json& json, char** out) {
-  const std::string text = json_text(json);
+int give_text(const std::string& text, char** out) {
   *out = static_cast<char*>(std::malloc(text.size() + 1));
   if (*out == nullptr) return -ENOMEM;
   std::memcpy(*out, text.c_str(), text.size() + 1);
   return static_cast<int>(text.size());
 }
+
+int give(const Json& json, char** out) { return give_text(json_text(json), out); }
 
 }  // namespace
 }  // namespace xce::client
@@ -447,7 +453,8 @@ int xcecli_json(xcecli_ctx_t ctx, const char* operation, const char* request, ch
     try {
       JsonCall call{ctx, xce::parse_request(request)};
       const int rc = run(&call);
-      return rc < 0 ? rc : give(call.answer, answer);
+      if (rc < 0) return rc;
+      return call.text.empty() ? give(call.answer, answer) : give_text(call.text, answer);
     } catch (const xce::BadRequest& bad) {
       return refuse(-EINVAL, bad.reason());
     }

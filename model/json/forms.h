@@ -20,6 +20,7 @@
 #include "model/codes/requests.h"
 #include "model/failures/explanation.h"
 #include "model/json/json.h"
+#include "model/json/object_text.h"
 #include "model/types/fields.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/packed_step.h"
@@ -152,10 +153,15 @@ inline void append(Json* to, const std::string& name, Json value) {
 // value of a repeated key counts.
 Json object_of(std::vector<std::pair<std::string, Json>> members);
 
-template <typename T>
-void write_fields(const T& from, Json* to);
-template <typename T>
-void write_member(const JsonField& field, const T& value, Json* to) {
+// `To` is Json or ObjectText.
+template <typename T, typename To>
+void write_fields(const T& from, To* to);
+void write_code(const std::string& name, const CodedText& value, ObjectText* to);
+template <typename T, typename To>
+void write_member(const JsonField& field, const T& value, To* to) {
+  if constexpr (std::is_same_v<To, ObjectText> && std::is_same_v<T, std::string>) {
+    if (!field.is(kBytes)) return to->add_string(field.name, value);
+  }
   if constexpr (std::is_same_v<T, std::shared_ptr<const Step>>)
     write_fields(value == nullptr ? Step{} : *unpacked(value), to);
   else if constexpr (is_merged<T>)
@@ -400,9 +406,15 @@ template <typename T>
 constexpr bool has_explanation =
     std::is_same_v<T, Job> || std::is_same_v<T, Attempt> || std::is_same_v<T, TaskFailure>;
 
-template <typename T>
-void write_fields(const T& from, Json* to) {
+// Whether this kMayBeNull field is null.
+bool lacks_value(const Job& job, const JsonField& field);
+
+template <typename T, typename To>
+void write_fields(const T& from, To* to) {
   each_json_field(from, [&](const JsonField& field, const auto& member) {
+    if constexpr (std::is_same_v<T, Job>) {
+      if (field.is(kMayBeNull) && lacks_value(from, field)) return append(to, field.name, Json());
+    }
     write_member(field, plain(member), to);
   });
   if constexpr (has_explanation<T>) append(to, "explanation", explanation_of(from));

@@ -30,6 +30,8 @@ void write_code(const std::string& name, const CodedText& value, Json* to);
 
 // full: also script, args and env.
 Json json_of(const Job& job, bool full);
+// Appends json_text(json_of(job, full)), several times more quickly.
+void append_json_text(const Job& job, bool full, std::string* out);
 Json json_of(const JobSpec& spec);  // a submission as it was understood
 Json json_of(const LimitUse& use);
 Json json_of(const Policy& policy);  // its kind, with the fields of that one

@@ -141,6 +141,21 @@ void expect_described(const char* name, const Show& show) {
   }
 }
 
+TEST(Json, AJobWrittenAsTextEqualsItsTree) {
+  for (uint64_t seed = 0; seed < 50; ++seed) {
+    capnp::MallocMessageBuilder message;
+    auto from = message.initRoot<wire::Job>();
+    wire::Filler(seed, 3, 10).fill(from);
+    Job job = wire::read_job(from.asReader());
+    if (seed % 2 == 0) job.spec.name = "a \"b\"\\\n\x7f\xff \xc2\x9b \xe2\x80\xae \xc3\xa9";
+    for (const bool full : {false, true}) {
+      std::string text;
+      append_json_text(job, full, &text);
+      EXPECT_EQ(text, json_text(json_of(job, full))) << seed;
+    }
+  }
+}
+
 TEST(Json, TextHasNoControlCharacters) {
   const Json value = "\x1b\u009b\u00a0\u0080";
   EXPECT_EQ(json_text(value), "\"\\u001b\\u009b\u00a0\\u0080\"");

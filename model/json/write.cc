@@ -23,7 +23,8 @@ std::string indices_of(const Job& job) {
 }
 
 // A summary lists the attempts only if there is more than the job's own fields show.
-void write_attempts(const Job& job, bool full, Json* to) {
+template <typename To>
+void write_attempts(const Job& job, bool full, To* to) {
   Json attempts = Json::array();
   if (full || !job.attempts->earlier.empty())
     attempts = JsonForm<std::vector<Attempt>>::write({}, attempts_of(job));
@@ -32,6 +33,29 @@ void write_attempts(const Job& job, bool full, Json* to) {
   append(to, "lost_time_ms", time_lost_ms(job, known_ms));
   const std::optional<double> share = useful_share(job, known_ms);
   append(to, "useful_share", share ? Json(*share) : Json());
+}
+
+template <typename To>
+void write_job(const Job& job, bool full, To* to) {
+  write_fields(job, to);
+  append(to, "tasks", job.tasks);
+  append(to, "indices", job.tasks > 1 ? Json(indices_of(job)) : Json());
+  Json hosts = Json::array();
+  for (const Alloc& alloc : job.allocs) hosts.push_back(alloc.host);
+  append(to, "hosts", std::move(hosts));
+  if (fit::has_parts(job.spec)) append(to, "part_hosts", Json(fit::hosts_of_parts(job)));
+  write_attempts(job, full, to);
+  write_fields(job.spec, to);
+  if (full) write_fields(job.spec.body == nullptr ? JobBody{} : *job.spec.body, to);
+}
+
+template <typename To>
+void append_code(const std::string& name, const CodedText& value, To* to) {
+  const std::vector<std::string> keys = argument_keys(value);
+  Json arguments = Json::object();
+  for (size_t i = 0; i < keys.size(); ++i) append(&arguments, keys[i], value.arguments()[i]);
+  append(to, name + "_code", value.code().empty() ? Json() : Json(value.code()));
+  append(to, name + "_arguments", std::move(arguments));
 }
 
 // What an event says beside its kind and revision.
@@ -92,11 +116,17 @@ std::vector<std::string> argument_keys(const CodedText& value) {
 }
 
 void write_code(const std::string& name, const CodedText& value, Json* to) {
-  const std::vector<std::string> keys = argument_keys(value);
-  Json arguments = Json::object();
-  for (size_t i = 0; i < keys.size(); ++i) append(&arguments, keys[i], value.arguments()[i]);
-  append(to, name + "_code", value.code().empty() ? Json() : Json(value.code()));
-  append(to, name + "_arguments", std::move(arguments));
+  append_code(name, value, to);
+}
+
+void write_code(const std::string& name, const CodedText& value, ObjectText* to) {
+  append_code(name, value, to);
+}
+
+bool lacks_value(const Job& job, const JsonField& field) {
+  if (field.name == "array_index") return job.array_id == 0;
+  if (field.name == "exit_code") return !ended_after_running(job);
+  return field.name == "exit_signal" && (!is_ended(job.state) || job.exit_signal == 0);
 }
 
 template <typename T>
@@ -115,20 +145,14 @@ template Json json_of(const OutputChunk&);
 Json json_of(const Job& job, bool full) {
   Json out = Json::object();
   out.get_ref<Json::object_t&>().reserve(128);  // keys are copied when it grows
-  write_fields(job, &out);
-  append(&out, "tasks", job.tasks);
-  append(&out, "indices", job.tasks > 1 ? Json(indices_of(job)) : Json());
-  Json hosts = Json::array();
-  for (const Alloc& alloc : job.allocs) hosts.push_back(alloc.host);
-  append(&out, "hosts", std::move(hosts));
-  if (fit::has_parts(job.spec)) append(&out, "part_hosts", Json(fit::hosts_of_parts(job)));
-  write_attempts(job, full, &out);
-  write_fields(job.spec, &out);
-  if (full) write_fields(job.spec.body == nullptr ? JobBody{} : *job.spec.body, &out);
-  if (job.array_id == 0) out["array_index"] = nullptr;
-  if (!ended_after_running(job)) out["exit_code"] = nullptr;
-  if (!is_ended(job.state) || job.exit_signal == 0) out["exit_signal"] = nullptr;
+  write_job(job, full, &out);
   return out;
+}
+
+void append_json_text(const Job& job, bool full, std::string* out) {
+  ObjectText object(out);
+  write_job(job, full, &object);
+  object.close();
 }
 
 Json json_of(const JobSpec& spec) {

@@ -108,7 +108,8 @@ bool JobList::add(const Job& job) {
     table_.add_row(row_(job));
     return true;
   }
-  absl::StrAppend(&buffer_, first ? "{\"jobs\":[" : ",", json_text(json_of(job, false)));
+  buffer_ += first ? "{\"jobs\":[" : ",";
+  append_json_text(job, false, &buffer_);
   if (buffer_.size() >= kFlushBytes) {
     print(buffer_);
     buffer_.clear();
