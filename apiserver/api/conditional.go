@@ -32,7 +32,8 @@ type answer struct {
 	ETag         string `header:"ETag" doc:"version tag of the response, for use in If-None-Match; it does not cover a host's load"`
 	Index        string `header:"X-XCE-Index" doc:"revision of the data in this response; pass it as the index parameter to wait for a change"`
 	CacheControl string `header:"Cache-Control"`
-	Body         any
+	ContentType  string `header:"Content-Type" hidden:"true"`
+	Body         any    // []byte: JSON that is written as it is
 }
 
 // reading is what a read gave: the body, and what of it tells one content from another (a revision alone does not).
@@ -43,9 +44,12 @@ type reading struct {
 }
 
 func etag(content any) string {
-	text, err := json.Marshal(content)
-	if err != nil {
-		panic(err) // structs of strings and numbers
+	text, encoded := content.([]byte)
+	if !encoded {
+		var err error
+		if text, err = json.Marshal(content); err != nil {
+			panic(err) // structs of strings and numbers
+		}
 	}
 	sum := sha256.Sum256(text)
 	return `W/"` + hex.EncodeToString(sum[:12]) + `"`
@@ -162,6 +166,9 @@ func readTagged(ctx context.Context, read func() (reading, error)) (reading, str
 
 func conclude(in *Conditional, got reading, tag string) *answer {
 	out := &answer{Status: http.StatusOK, ETag: tag, Index: strconv.FormatUint(got.index, 10), CacheControl: "private, no-cache", Body: got.body}
+	if _, encoded := got.body.([]byte); encoded {
+		out.ContentType = "application/json"
+	}
 	if in.IfNoneMatch != "" && matches(in.IfNoneMatch, tag) {
 		out.Status = http.StatusNotModified
 	}

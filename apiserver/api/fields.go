@@ -40,19 +40,6 @@ func (s *Server) checkFields(names []string) error {
 	return nil
 }
 
-// onlyFields returns the JSON object with just the named fields, or unchanged if there are no names.
-func onlyFields(whole json.RawMessage, names []string) (json.RawMessage, error) {
-	if len(names) == 0 {
-		return whole, nil
-	}
-	var fields map[string]json.RawMessage
-	if err := json.Unmarshal(whole, &fields); err != nil {
-		return nil, err
-	}
-	maps.DeleteFunc(fields, func(name string, _ json.RawMessage) bool { return !slices.Contains(names, name) })
-	return json.Marshal(fields)
-}
-
 // selecting applies the selection to a read of one job. The ETag then covers only the selected fields.
 func selecting(names []string, read func() (reading, error)) func() (reading, error) {
 	return func() (reading, error) {

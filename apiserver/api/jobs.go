@@ -68,11 +68,12 @@ type jobQuery struct {
 }
 
 type jobList struct {
-	Jobs          []passed[model.Job] `json:"jobs"`
-	Total         uint64              `json:"total" doc:"lower bound of the number of matching jobs. Archived jobs count only if they were read for this page, and with combined filters the server examines only 5000 jobs. For an exact count, read all pages."`
-	NextPageToken *string             `json:"next_page_token" doc:"page_token for the next page; null on the last page"`
-	Revision      uint64              `json:"revision" doc:"revision of the cluster state that this page shows"`
-	DeletedUntil *time.Time `json:"deleted_until,omitempty" doc:"present if the history has deleted jobs that may match: the time at which the last of them ended"`
+	Jobs          []jobRow   `json:"jobs,omitzero" required:"true"`
+	Total         uint64     `json:"total" doc:"lower bound of the number of matching jobs. Archived jobs count only if they were read for this page, and with combined filters the server examines only 5000 jobs. For an exact count, read all pages."`
+	NextPageToken *string    `json:"next_page_token" doc:"page_token for the next page; null on the last page"`
+	DeletedUntil  *time.Time `json:"deleted_until,omitempty" doc:"present if the history has deleted jobs that may match: the time at which the last of them ended"`
+	// Last, so that the ETag can cover all that is before it.
+	Revision uint64 `json:"revision" doc:"revision of the cluster state that this page shows"`
 }
 
 type jobInput struct {
@@ -250,23 +251,21 @@ func (s *Server) list(ctx context.Context, in *listJobsInput, operation string) 
 	}
 	return poll(ctx, s, &in.Conditional, about, func() (reading, error) {
 		body, err := page(ctx, in, query)
-		for i := 0; err == nil && i < len(body.Jobs); i++ {
-			body.Jobs[i].raw, err = onlyFields(body.Jobs[i].raw, in.Fields)
+		if err != nil {
+			return reading{}, err
 		}
-		content := body
-		content.Revision = 0
-		return reading{body, content, body.Revision}, err
+		return body.reading(in.Fields)
 	})
 }
 
 // jobPage is the answer to a jobQuery.
 type jobPage struct {
-	Jobs        []passed[model.Job] `json:"jobs"`
-	Total       uint64              `json:"total"`
-	Revision    uint64              `json:"revision"`
-	NextAfterID uint64              `json:"next_after_id"`   // by id; 0: the last page
-	NextToken   *string             `json:"next_page_token"` // by another key; nil: the last page
-	DeletedMs int64 `json:"deleted_until_ms"`
+	Jobs        []jobRow `json:"jobs"`
+	Total       uint64   `json:"total"`
+	Revision    uint64   `json:"revision"`
+	NextAfterID uint64   `json:"next_after_id"`   // by id; 0: the last page
+	NextToken   *string  `json:"next_page_token"` // by another key; nil: the last page
+	DeletedMs   int64    `json:"deleted_until_ms"`
 }
 
 // deletedUntil is nil unless the history has deleted jobs that may belong on the page.
@@ -283,7 +282,7 @@ func (s *Server) jobs(ctx context.Context, query jobQuery) (page jobPage, err er
 	if err != nil {
 		return page, err
 	}
-	return page, json.Unmarshal(text, &page)
+	return parseJobPage(text)
 }
 
 // pageByID takes the page as the controllers have it: their order is by id.
@@ -301,8 +300,9 @@ func (s *Server) pageByID(ctx context.Context, in *listJobsInput, query jobQuery
 	if page.NextAfterID != 0 {
 		after := page.NextAfterID
 		// Tasks that the last row stood for, and that have rows of their own by then, are not told again.
-		if last := len(page.Jobs) - 1; last >= 0 && !query.Descending && page.Jobs[last].seen.ID == after {
-			after += uint64(max(1, page.Jobs[last].seen.Tasks)) - 1
+		var last model.Job
+		if n := len(page.Jobs); n > 0 && !query.Descending && json.Unmarshal(page.Jobs[n-1], &last) == nil && last.ID == after {
+			after += uint64(max(1, last.Tasks)) - 1
 		}
 		token := fmt.Sprintf("%s-%d", in.Order, after)
 		body.NextPageToken = &token
@@ -317,7 +317,7 @@ func (s *Server) pageSorted(ctx context.Context, in *listJobsInput, query jobQue
 	var list jobList
 	err := s.scans.run(ctx, func() error {
 		page, err := s.jobs(context.WithoutCancel(ctx), query)
-		list = jobList{page.Jobs, page.Total, page.NextToken, page.Revision, page.deletedUntil()}
+		list = jobList{page.Jobs, page.Total, page.NextToken, page.deletedUntil(), page.Revision}
 		return err
 	})
 	return list, err
