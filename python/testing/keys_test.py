@@ -197,7 +197,7 @@ class KeysTest(ClusterTest):
 
     def test_batch_with_the_name_that_release_0_5_gave_it_is_found(self):
         source = """
-            import dataclasses, functools, os, sys, xce
+            import dataclasses, functools, os, sys, xce._fingerprint
             os.environ["THREADS"] = "1"
             if sys.argv[1:]:  # 0.5 hashed line numbers
                 rules = xce._fingerprint._Rules

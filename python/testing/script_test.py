@@ -145,7 +145,7 @@ class ScriptTest(ClusterTest):
         self.write("target/library.py", "#" * 5000)
         self.write("target/library-1.dist-info/RECORD", "")
         said = self.script("""
-            import sys, xce
+            import sys, xce._snapshot
             sys.path.append(sys.path[0] + "/target")
             import json, library
             xce._snapshot.MAX_BYTES = 1000

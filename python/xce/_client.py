@@ -12,14 +12,17 @@ import time
 import uuid
 import weakref
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any, Literal
+from typing import TYPE_CHECKING, Any, Literal
 
-from xce import _arrays, _inputs, _settings
+from xce import _arrays
 from xce._connection import Connection, connect, is_transient
 from xce._errors import Error
 from xce._job_info import RUNNING, JobInfo, State, job_info
 from xce._outlook import Outlook, outlook
 from xce._watcher import Watcher
+
+if TYPE_CHECKING:
+    from xce import _settings
 
 _OUTPUT_WAIT_MS = 2000
 _MAX_LINE_CHARS = 1 << 20
@@ -339,6 +342,8 @@ def _has_output(job: JobInfo) -> bool:
 
 
 def _submission(command: _settings.Command, settings: dict[str, Any]) -> dict[str, Any]:
+    from xce import _inputs, _settings  # these load the executor, which queries do not need
+
     fields = _settings.merge({"command": _settings.command_words(command)}, settings)
     return _inputs.resolve(_settings.submission(fields))
 
