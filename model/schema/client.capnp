@@ -748,7 +748,7 @@ struct JobOptions $model $hasEmpty $outOfLine {
       $description("accept the job even if the cluster's present hosts could never run it");
   # bits of MailEvent (model/types/mail_events.h)
   mailEvents @75 :UInt32 $since("0.8") $public $scheduler("mail before a job's end")
-      $description("when else to send mail, as a sum: 1 at the start, 2 at a requeue, and 4 for no mail at the end");
+      $description("when else to send mail, as a sum: 1 at the start, 2 at a requeue, 8, 16 and 32 at 50, 80 and 90 % of the time limit, 64 when a dependency can never be met; add 4 for no mail at the end, and 128 for mail about each task of an array");
   # The controllers set these two at admission, for their check at the job's start (site/start_rules.h).
   # an operator has admitted it although its owner has no access
   accessByOperator @76 :Bool $since("0.8") $public $anyDaemon $json("hidden");
