@@ -39,7 +39,7 @@ constexpr CommandTopic kCommandTopics[] = {
 constexpr std::pair<const char*, const char*> kJobOptionTopics[] = {
     {"Main options", "name queue cpus memory gpus time array sheet output afterok"},
     {"This command", "wait dry-run quiet job host all-hosts label pty help"},
-    {"More resources", "memory-per-cpu gres license exclusive"},
+    {"More resources", "memory-per-cpu gres license exclusive free-port"},
     {"Parallel tasks",
      "nodes tasks tasks-per-node gpus-per-task total-gpus cpus-per-gpu memory-per-gpu part spread "
      "rank-variables"},

@@ -34,6 +34,10 @@ class Parts final : public state::StateSink {
   void certificate(const CertificateRecord& record) override {
     part("certificate ", record.serial, record.revoked_s);
   }
+  void service(const state::StoredService& service) override {
+    part("service ", service.record.label, encoded_bytes(service.record),
+         encoded_bytes(service.spec, true));
+  }
   void user(const User& user) override { part("user ", user.name, user.finished, user.cpu_ms); }
   void host(const Host& host, bool shrunk, JobId holder) override {
     part("host ", host.attrs.name, encoded_bytes(host), shrunk, holder);

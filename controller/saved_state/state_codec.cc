@@ -100,6 +100,13 @@ class Encoder final : public state::StateSink {
   }
   void token(const ApiToken& from) override { put(from, &Record::initTokens); }
   void certificate(const CertificateRecord& from) override { put(from, &Record::initCertificates); }
+  void service(const state::StoredService& from) override {
+    emit([&](Record record) {
+      auto to = record.initService();
+      wire::write_fields(from.record, to.initRecord());
+      wire::write_spec(from.spec, wire::Detail::kFull, to.initSpec());
+    });
+  }
   void ledger_line(const state::LedgerKey& key, const state::LedgerLine& line) override {
     emit([&](Record record) { write_ledger_line(key, line, record.initLedgerLine()); });
   }
@@ -382,6 +389,12 @@ class Decoder {
       case wire::StateRecord::CERTIFICATES:
         each(from.getCertificates(), "an issued or revoked certificate",
              [&](auto record) { to_.certificate(wire::read<CertificateRecord>(record)); });
+        break;
+      case wire::StateRecord::SERVICE:
+        each(std::array{from.getService()}, "a service", [&](auto service) {
+          to_.service(
+              {wire::read<ServiceRecord>(service.getRecord()), wire::read_spec(service.getSpec())});
+        });
         break;
       case wire::StateRecord::USERS:
         each(from.getUsers(), "a user's sums", [&](auto user) {

@@ -36,6 +36,7 @@ void State::save(StateSink& sink) const {
   if (!tables.access.empty()) sink.access(tables.access);
   for (const auto& [key, token] : tables.tokens) sink.token(token);
   for (const auto& [serial, record] : tables.certificates) sink.certificate(record);
+  for (const auto& [label, service] : tables.services) sink.service(service);
   const LimitTable& limits = tables.limits;
   sink.limit({"", limits.each(), kAllLimits});
   sink.limit({kAllUsers, limits.all(), kAllLimits});
@@ -144,6 +145,10 @@ void StateBuilder::token(const ApiToken& token) {
 
 void StateBuilder::certificate(const CertificateRecord& record) {
   state_->impl_->tables.certificates[record.serial] = record;
+}
+
+void StateBuilder::service(const StoredService& service) {
+  state_->impl_->tables.services[service.record.label] = service;
 }
 
 void StateBuilder::user(const User& user) { state_->impl_->tables.jobs.restore_user(user); }

@@ -89,6 +89,7 @@ class StateSink {
   virtual void access(const AccessPolicy& /*policy*/) {}  // unless it is empty
   virtual void token(const ApiToken& /*token*/) {}
   virtual void certificate(const CertificateRecord& /*record*/) {}
+  virtual void service(const StoredService& /*service*/) {}
   virtual void removed_worker(const std::string& /*host*/, uint64_t /*instance*/) {}
 };
 
@@ -114,6 +115,7 @@ class StateBuilder : public StateSink {
   void access(const AccessPolicy& policy) override;
   void token(const ApiToken& token) override;
   void certificate(const CertificateRecord& record) override;
+  void service(const StoredService& service) override;
   void removed_worker(const std::string& host, uint64_t instance) override;
   void take_job(Job job, bool requeue_wanted) override;
 

@@ -28,6 +28,8 @@
 #include "controller/state/operations/jobs/attempts/reservation_ends.h"
 #include "controller/state/operations/jobs/attempts/unfenced.h"
 #include "controller/state/operations/jobs/steps/steps.h"
+#include "controller/state/operations/services/replicas.h"
+#include "controller/state/operations/services/service_commands.h"
 #include "controller/state/operations/site/certificates.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/config_change.h"
@@ -85,6 +87,7 @@ Result tick(ApplyContext& context, const Command& command) {
   fence_returned_hosts(context);
   end_launch_drains(context);
   replace_reserved_hosts(context);
+  wake_services(context);
   context.check_reboots = true;
   return {};
 }
@@ -95,7 +98,9 @@ struct Operate {
 
   Result operator()(std::monostate) { return {}; }
   Result operator()(const Join& op) { return join(context, command, op); }
-  Result operator()(const JobSpec& op) { return submit(context, command, op); }
+  Result operator()(const JobSpec& op) {
+    return (op.options->defines_service ? define_service : submit)(context, command, op);
+  }
   Result operator()(const JobControl& op) { return control_jobs(context, command, op); }
   Result operator()(const QueueControl& op) { return control_queue(context, command, op); }
   Result operator()(const HostControl& op) { return control_host(context, command, op); }
@@ -114,7 +119,7 @@ struct Operate {
   Result operator()(const PoolControl& op) { return control_pools(context, command, op); }
   Result operator()(const LedgerCorrection& op) { return correct_ledger(context, command, op); }
   Result operator()(const TokenControl& op) { return control_tokens(context, command, op); }
-  Result operator()(const ServiceControl&) { return {}; }
+  Result operator()(const ServiceControl& op) { return control_service(context, command, op); }
   Result operator()(const CertificateControl& op) {
     return record_certificates(context, command, op);
   }
@@ -366,6 +371,8 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
     remember(tables, command, applied.results.back());
   }
   renew_work_budget(tables);
+  follow_services(context);
+  renew_work_budget(tables);
   hold_jobs_of_removed_reservations(context);
   start_waiting_steps(context);
   follow_ends(context);
@@ -477,6 +484,7 @@ uint64_t State::rights_version() const {
   return impl_->tables.access_changes + impl_->tables.policies.association_changes();
 }
 const TokenTable& State::tokens() const { return impl_->tables.tokens; }
+const ServiceTable& State::services() const { return impl_->tables.services; }
 const CertificateTable& State::certificates() const { return impl_->tables.certificates; }
 
 const LimitTable& State::limits() const { return impl_->tables.limits; }

@@ -39,20 +39,21 @@
 #include <string>
 #include <vector>
 
+#include "common/base/state_digest.h"
+#include "common/base/version.h"
 #include "controller/state/compat/meanings.h"
 #include "controller/state/ledger/read.h"
 #include "controller/state/queries/listing.h"
 #include "controller/state/queries/workload.h"
 #include "controller/state/tables/active_scheduler.h"
+#include "controller/state/tables/certificate_table.h"
 #include "controller/state/tables/cluster_time.h"
 #include "controller/state/tables/identity.h"
 #include "controller/state/tables/job_facts.h"
-#include "controller/state/tables/certificate_table.h"
 #include "controller/state/tables/limit_table.h"
 #include "controller/state/tables/lineage.h"
+#include "controller/state/tables/service_table.h"
 #include "controller/state/tables/token_table.h"
-#include "common/base/state_digest.h"
-#include "common/base/version.h"
 #include "model/types/command.h"
 #include "model/types/event.h"
 #include "model/types/reply.h"
@@ -146,6 +147,7 @@ class State {
   uint64_t rights_version() const;
   const TokenTable& tokens() const;
   const CertificateTable& certificates() const;
+  const ServiceTable& services() const;
 
   // A page of the configuration, the first one if `after` is "". *next_after is the `after` of the
   // next page, or "" if this is the last one.

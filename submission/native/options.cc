@@ -464,6 +464,8 @@ const std::vector<SubmitOption>& option_table() {
        "do not copy the current environment to the job"},
       {"--rank-variables,--no-rank-variables", "", kFlag, flag(&JobOptions::rank_variables),
        "set RANK, LOCAL_RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT for torch.distributed"},
+      {"--free-port,--no-free-port", "", kFlag, flag(&JobOptions::free_port),
+       "choose a free TCP port; sets PORT, and replaces $PORT in the command's arguments"},
       {"--container-image", "IMAGE", 0, container("container-image"),
        "run in this image: a .sif or .sqsh file, a directory, or [REGISTRY#]IMAGE[:TAG]"},
       {"--container-name", "NAME[:FLAG]", 0, container("container-name"),

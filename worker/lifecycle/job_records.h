@@ -116,6 +116,7 @@ struct StatusStarted {
   // The members of OutputStart.
   bool output_start_known = false;
   uint64_t stdout_start_bytes = 0, stderr_start_bytes = 0;
+  uint32_t port = 0;  // with JobOptions::free_port
 
   OutputStart output_start() const {
     return {output_start_known, stdout_start_bytes, stderr_start_bytes};
@@ -133,7 +134,8 @@ struct StatusStarted {
   F(earlier_cpu_ms)                  \
   F(output_start_known)              \
   F(stdout_start_bytes)              \
-  F(stderr_start_bytes)
+  F(stderr_start_bytes)              \
+  F(port)
 
 struct StatusExit {
   int64_t time_ms = 0;

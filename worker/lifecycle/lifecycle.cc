@@ -402,6 +402,7 @@ void Lifecycle::on(const Found& event, int64_t now_ms, Actions* out) {
   local.part_of = event.part_of;
   local.leased = event.leased;
   local.output_start = event.output_start;
+  local.port = event.port;
   local.cluster_id = event.cluster_id;
   if (event.phase == Phase::kSuspended) local.ordered = local.wanted = Desired::kSuspend;
   LocalJob* added = &jobs_.emplace(event.key, local).first->second;
@@ -426,6 +427,7 @@ void Lifecycle::report_start(Key key, LocalJob* local, int64_t time_ms, Actions*
   report.stdout_file = local->stdout_file;
   report.stderr_file = local->stderr_file;
   report.output_start = local->output_start;
+  report.port = local->port;
   out->push_back(Send{report});
 }
 
@@ -437,6 +439,7 @@ void Lifecycle::on(const Started& event, int64_t, Actions* out) {
   local->stdout_file = event.stdout_file;
   local->stderr_file = event.stderr_file;
   local->output_start = event.output_start;
+  local->port = event.port;
   report_start(event.key, local, event.time_ms, out);
   align_limit(event.key, local, out);
   align_signal(event.key, local, out);

@@ -73,12 +73,14 @@ struct Found {  // at start: what lies on this host's disk of a job launched bef
   uint64_t cluster_id = 0;  // under which it was launched; 0: not known
   int64_t started_ms = 0;   // as its shepherd recorded it; 0: not known
   bool leased = false;
+  uint16_t port = 0;
 };
 struct Started {
   Key key;
   int64_t time_ms = 0;
   std::string stdout_file, stderr_file;
   OutputStart output_start = {};
+  uint16_t port = 0;
 };
 struct Suspended {
   Key key;
@@ -208,6 +210,7 @@ struct LocalJob {
   Index modify_index = 0;  // of the controller's newest record seen
   std::string stdout_file, stderr_file;
   OutputStart output_start;
+  uint16_t port = 0;
   bool stops_with_steps = false;  // see Order::with_steps
   StopCause cause = StopCause::kNone;
   HostFault fault;

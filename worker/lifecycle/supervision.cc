@@ -505,7 +505,8 @@ void Supervision::look_at(Key key, bool dead) {
   if (status.started && !track.started) {
     track.started = true;
     step(Started{key, status.started->time_ms, status.started->stdout_file,
-                 status.started->stderr_file, status.started->output_start()});
+                 status.started->stderr_file, status.started->output_start(),
+                 static_cast<uint16_t>(status.started->port)});
   }
   for (; track.changes < status.changes.size(); ++track.changes) {
     const StatusChange& change = status.changes[track.changes];
@@ -666,6 +667,7 @@ void Supervision::adopt(Key key, const Journal::LaunchState* launch) {
     found.stdout_file = status.started->stdout_file;
     found.stderr_file = status.started->stderr_file;
     found.output_start = status.started->output_start();
+    found.port = static_cast<uint16_t>(status.started->port);
     track.started = true;
     track.changes = status.changes.size();
   }

@@ -1,7 +1,10 @@
 #include "worker/shepherd/own_variables.h"
 
 #include <algorithm>
+#include <cctype>
 #include <cstdint>
+#include <string_view>
+#include <utility>
 
 #include "model/types/packed_step.h"
 #include "submission/layout/job_variables.h"
@@ -72,6 +75,33 @@ void add_rank_variables(const ShepherdSpec& spec, std::vector<std::string>* env)
   replace_variable("MASTER_ADDR", "127.0.0.1", env);
   for (const char* name : {"RANK", "LOCAL_RANK"}) replace_variable(name, "0", env);
   for (const char* name : {"WORLD_SIZE", "LOCAL_WORLD_SIZE"}) replace_variable(name, "1", env);
+}
+
+void set_port(uint16_t port, ShepherdSpec* spec) {
+  AttemptLog log = spec->job.attempts;
+  log.port = port;
+  spec->job.attempts = std::move(log);
+}
+
+void add_port_variable(const ShepherdSpec& spec, std::vector<std::string>* env) {
+  if (const uint16_t port = spec.job.attempts->port; port != 0)
+    replace_variable("PORT", std::to_string(port), env);
+}
+
+std::vector<std::string> arguments_with_port(const ShepherdSpec& spec) {
+  std::vector<std::string> args = spec.args;
+  if (spec.job.attempts->port == 0) return args;
+  const std::string port = std::to_string(spec.job.attempts->port);
+  for (std::string& arg : args) {
+    for (const std::string_view name : {"${PORT}", "$PORT"}) {
+      for (size_t at = arg.find(name); at != std::string::npos; at = arg.find(name, at + 1)) {
+        const auto next = static_cast<unsigned char>(arg[at + name.size()]);
+        if (name.back() == '}' || (std::isalnum(next) == 0 && next != '_'))
+          arg.replace(at, name.size(), port);
+      }
+    }
+  }
+  return args;
 }
 
 std::string own_location(const ShepherdSpec& spec) {

@@ -2,6 +2,7 @@
 #ifndef XCE_WORKER_SHEPHERD_OWN_VARIABLES_H_
 #define XCE_WORKER_SHEPHERD_OWN_VARIABLES_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,12 @@ void add_rank_variables(const ShepherdSpec& spec, std::vector<std::string>* env)
 
 // This host's location when the job was placed, or "".
 std::string own_location(const ShepherdSpec& spec);
+
+// The port of JobOptions::free_port, which the job's steps have too.
+void set_port(uint16_t port, ShepherdSpec* spec);
+// If the job has a port: sets PORT, and replaces $PORT and ${PORT} in the arguments of its command.
+void add_port_variable(const ShepherdSpec& spec, std::vector<std::string>* env);
+std::vector<std::string> arguments_with_port(const ShepherdSpec& spec);
 
 }  // namespace xce::worker
 

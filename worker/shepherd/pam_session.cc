@@ -25,6 +25,7 @@
 
 #include "worker/common/job_files.h"
 #include "worker/common/process_tree.h"
+#include "worker/shepherd/own_variables.h"
 #include "worker/shepherd/start_job.h"
 #include "worker/shepherd/stop_signal.h"
 
@@ -145,6 +146,8 @@ void keep_process_limit(const rlimit& before) {
   ShepherdSpec spec;
   if (!decode_spec(read_small_file(job_dir + "/" + kSpecFile), &spec))
     refuse_session(socket, "the worker's file " + job_dir + "/" + kSpecFile + " cannot be read");
+  if (const char* const port = std::getenv("PORT"))
+    set_port(static_cast<uint16_t>(std::strtoul(port, nullptr, 10)), &spec);
   rlimit processes{RLIM_INFINITY, RLIM_INFINITY};
   getrlimit(RLIMIT_NPROC, &processes);
   Session session;

@@ -20,6 +20,7 @@
 
 #include "common/base/crc32c.h"
 #include "common/base/unique_fd.h"
+#include "model/codes/replicas.h"
 #include "model/codes/worker.h"
 #include "model/stream/stop_mark.h"
 #include "model/stream/stop_socket.h"
@@ -31,11 +32,13 @@
 #include "worker/gpu/gpus.h"
 #include "worker/lifecycle/shepherding.h"
 #include "worker/shepherd/carryover.h"
+#include "worker/shepherd/free_port.h"
 #include "worker/shepherd/guard.h"
 #include "worker/shepherd/idle_queue.h"
 #include "worker/shepherd/job_cgroup.h"
 #include "worker/shepherd/lease.h"
 #include "worker/shepherd/outcome.h"
+#include "worker/shepherd/own_variables.h"
 #include "worker/shepherd/peak_memory.h"
 #include "worker/shepherd/start_job.h"
 #include "worker/shepherd/status_file.h"
@@ -141,6 +144,7 @@ class Shepherd final : private ShepherdedJob {
   UniqueFd control_, signal_fd_;
   stream::StopSocket requests_;
   StopClaim stop_claim_;
+  FreePort port_;
 
   pid_t pid_ = 0;
   pid_t under_session_ = 0;  // the job's first process, where pid_ holds a PAM session
@@ -165,6 +169,12 @@ bool Shepherd::run(bool reusable) {
   // Read and write, so that it never reads as closed while no worker runs.
   control_.reset(open((job_dir_ + "/" + kControlFifo).c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
   if (const CodedText fault = enter_cgroup(); !fault.empty()) return fail({fault, 0, true});
+  if (spec_.job.spec.options->free_port) {
+    port_ = claim_free_port(spec_.job.id);
+    if (port_.number == 0)
+      return fail({code::kNoFreePort(spec_.host, kFirstFreePort, kLastFreePort), 0, true});
+    set_port(port_.number, &spec_);
+  }
   if (spec_.job.by_verdict && spec_.job.spec.step == nullptr &&
       spec_.job.spec.options->launch == Launch::kProgram)
     requests_ = stream::StopSocket::listen({spec_.cluster_id, spec_.job.id, spec_.job.attempt},
@@ -378,6 +388,7 @@ StatusStarted Shepherd::describe_start(bool alive) {
   started.stdout_file = start_->stdout_file();
   started.stderr_file = start_->stderr_file();
   started.earlier_cpu_ms = earlier_cpu_ms_;
+  started.port = port_.number;
   const OutputStart& output = start_->output_start();
   started.output_start_known = output.known;
   started.stdout_start_bytes = output.stdout_bytes;

@@ -239,7 +239,7 @@ std::string program_of(const ShepherdSpec& spec, const std::string& job_dir) {
 
 // The words of the job's first process. What xce_step is to start stands after its "--".
 std::vector<std::string> words_of(const ShepherdSpec& spec, const std::string& job_dir) {
-  std::vector<std::string> words = spec.args;
+  std::vector<std::string> words = arguments_with_port(spec);
   const bool by_step = is_by_step(spec);
   auto command = by_step ? std::find(words.begin(), words.end(), "--") : words.begin();
   if (by_step && command != words.end()) ++command;
@@ -268,6 +268,7 @@ void follow(const FirstProcess& p) {
   args.insert(args.end(), p.cgroup_procs.begin(), p.cgroup_procs.end());
   std::vector<std::string> env = {std::string("PATH=") + kDefaultPath,
                                   std::string(kMarkVariable) + "=" + p.job_dir};
+  add_port_variable(p.spec, &env);  // the file of the spec lacks it
   fcntl(p.socket, F_SETFD, 0);
   execve(args.front().c_str(), argv_of(&args).data(), argv_of(&env).data());
   const char* const cause = std::strerror(errno);
@@ -452,6 +453,7 @@ std::vector<std::string> job_environment(const ShepherdSpec& spec, const std::st
     env.push_back(std::string(kImexVariable) + "=" + std::to_string(channel));
   add_container_dir(spec, &env);
   add_rank_variables(spec, &env);
+  add_port_variable(spec, &env);
   if (gets_slurm_variables(spec)) tell_slurm(spec, &env);
   return env;
 }

@@ -331,6 +331,8 @@ std::string sheet_of(const Job& job, int64_t now_ms) {
   sheet.line("Account", printable(job.spec.account.get()));
   sheet.line("QOS", printable(job.spec.options->qos));
   sheet.line("Hosts", printable(hosts_of(job)));
+  if (job.attempts->port != 0) sheet.line("Port", absl::StrCat(job.attempts->port));
+  sheet.line("Service", printable(job.spec.options->service));
   sheet.line("Location", printable(location_words(job.allocs)));
   for (const Alloc& alloc : job.allocs) {
     if (!alloc.gres.empty())

@@ -105,7 +105,9 @@ void add_first_failure(const Job& job, Sheet* sheet) {
   sheet->line("Avoids", absl::StrCat(printable(log.avoided->hosts), " until ",
                                      local_time(log.avoided->until_ms),
                                      has_failed ? ", because an attempt failed there"
-                                                : ", because only other users' jobs run there"));
+                                     : !job.spec.options->service.empty()
+                                         ? ", because other replicas run there"
+                                         : ", because only other users' jobs run there"));
 }
 
 void add_progress(const Job& job, int64_t now_ms, Sheet* sheet) {

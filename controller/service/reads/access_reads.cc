@@ -42,6 +42,23 @@ void answer_tokens(const VisibleState& state, int64_t time_ms, const Request& re
   answer->body = std::move(page);
 }
 
+void answer_services(const VisibleState& state, const Request& request, Answer* answer) {
+  constexpr size_t kPageBytes = size_t{512} * 1024;
+  std::vector<ServiceRecord> page;
+  size_t bytes = 0;
+  state.visit_services(request.after, [&](const std::string&, const ServiceRecord& record) {
+    if (bytes >= kPageBytes) {
+      answer->next_after = page.back().label;
+      return false;
+    }
+    bytes += encoded_bytes(record);
+    page.push_back(record);
+    return true;
+  });
+  answer->bytes += static_cast<int64_t>(bytes);
+  answer->body = std::move(page);
+}
+
 void answer_certificates(const VisibleState& state, const Request& request, Answer* answer) {
   constexpr size_t kRecordsPerPage = 2000;
   constexpr int64_t kRecordBytes = 256;  // without its name

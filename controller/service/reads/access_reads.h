@@ -1,4 +1,4 @@
-// Answers the reads of a caller's rights and of tokens. Thread: the consensus thread.
+// Answers the reads of a caller's rights, and of tokens and services. Thread: the consensus thread.
 #ifndef XCE_CONTROLLER_SERVICE_READS_ACCESS_READS_H_
 #define XCE_CONTROLLER_SERVICE_READS_ACCESS_READS_H_
 
@@ -14,6 +14,7 @@ void answer_access(const VisibleState& state, const Request& request, Answer* an
 // `time_ms` is the cluster time.
 void answer_tokens(const VisibleState& state, int64_t time_ms, const Request& request,
                    Answer* answer);
+void answer_services(const VisibleState& state, const Request& request, Answer* answer);
 void answer_certificates(const VisibleState& state, const Request& request, Answer* answer);
 
 }  // namespace xce::service

@@ -49,6 +49,8 @@ void ReadHandler::answer(const Request& request) {
     answer_access(visible, request, &reply);
   else if (request.ask == OpCode::kTokenList)
     answer_tokens(visible, time_of_state(*time_, *state_), request, &reply);
+  else if (request.ask == OpCode::kServiceList)
+    answer_services(visible, request, &reply);
   else if (request.ask == OpCode::kCertificateList)
     answer_certificates(visible, request, &reply);
   else if (is_site_read(request.ask))

@@ -136,6 +136,34 @@ std::optional<std::vector<WorkloadRow>> VisibleState::workload(JobId after,
   return state_.workload(after, next_after);
 }
 
+void VisibleState::visit_services(const std::string& after, Visitor<ServiceRecord> visit) const {
+  const state::ServiceTable& all = state_.services();
+  for (auto it = all.upper_bound(after); it != all.end(); ++it) {
+    const ServiceRecord& stored = it->second.record;
+    JobSpec owner;
+    owner.user = stored.user;
+    owner.account = stored.account;
+    const bool manages = state_.may_control(who_, owner);
+    const std::vector<std::string>& users = stored.allowed_users;
+    if (!manages && std::find(users.begin(), users.end(), who_.user) == users.end()) continue;
+    ServiceRecord record = stored;
+    for (ServiceReplica& replica : record.replicas) {
+      const Job* const found = manages ? state_.job(replica.job) : job(replica.job);
+      if (found == nullptr) continue;
+      replica.job_state = found->state;
+      replica.job_reason = found->reason.text();
+      if (!has_hosts(found->state)) continue;
+      replica.host = found->allocs.front().host;
+      replica.port = found->attempts->port;
+      if (const auto host = state_.hosts().find(replica.host); host != state_.hosts().end()) {
+        const HostAttrs& attrs = host->second.attrs;
+        replica.address = attrs.ip_address.empty() ? attrs.address : attrs.ip_address;
+      }
+    }
+    if (!visit(it->first, record)) break;
+  }
+}
+
 const state::CertificateTable* VisibleState::certificates() const {
   return state::has_right(who_, authz::Right::kControllers) ? &state_.certificates() : nullptr;
 }

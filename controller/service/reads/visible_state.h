@@ -44,9 +44,11 @@ class VisibleState {
   JobFilter narrowed(JobFilter filter) const;
   state::JobPage jobs(JobFilter filter, size_t max_rows) const;
   std::optional<Host> host(const std::string& name) const;
-  // These three start behind the key `after`.
+  // These four start behind the key `after`.
   void visit_hosts(const std::string& after, Visitor<Host> visit) const;
   void visit_policies(const std::string& after, Visitor<Policy> visit) const;
+  // Those that the caller may call or change, with the state and address of each replica.
+  void visit_services(const std::string& after, Visitor<ServiceRecord> visit) const;
   std::vector<User> users(const std::string& after, size_t most) const;
   LedgerPage usage(const LedgerQuery& query, int64_t now_ms,
                    std::optional<state::LedgerKey>* position) const;

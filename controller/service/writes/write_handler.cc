@@ -348,10 +348,22 @@ bool WriteHandler::reservation_has_ended() {
   });
 }
 
+// Checks ten times per second.
+bool WriteHandler::service_is_due() {
+  const int64_t time_ms = time_->time_ms();
+  if (std::exchange(services_checked_ms_, time_ms) / 100 == time_ms / 100) return false;
+  const state::ServiceTable& all = state_->services();
+  return std::any_of(all.begin(), all.end(), [time_ms](const auto& entry) {
+    const int64_t due_ms = entry.second.record.due_ms;
+    return due_ms != 0 && due_ms <= time_ms;
+  });
+}
+
 void WriteHandler::add_ticks(uint64_t now_ms) {
   if (common_version_ > state_->version()) add_own(Tick{});
   if (pending_step_ms(*time_, *state_) != 0) add_own(Tick{});
   if (reservation_has_ended()) add_own(Tick{});
+  if (service_is_due()) add_own(Tick{});
   constexpr uint64_t kDeadlineTickMs = 10'000;
   const uint64_t passed_ms = now_ms - last_tick_ms_;
   if (passed_ms < std::min(options_->tick_ms, kDeadlineTickMs)) return;

@@ -58,6 +58,7 @@ class WriteHandler {
 
  private:
   bool reservation_has_ended();
+  bool service_is_due();
   // These return false after answering the request with an error.
   bool check_request(const Request& request);
   bool pass_filter(Request& request);  // or after handing it to the submit filter
@@ -84,6 +85,7 @@ class WriteHandler {
   ClusterVersion common_version_ = 0;
   uint64_t last_tick_ms_ = 0;
   int64_t reservations_checked_ms_ = 0;  // cluster time
+  int64_t services_checked_ms_ = 0;
 };
 
 }  // namespace xce::service

@@ -39,6 +39,8 @@ class Sample {
              [this](const auto& entry) { hash_.all(entry.first, entry.second.size()); });
     add_ledger(tables);
     if (!tables.removed_workers.empty()) add_part(tables.removed_workers, whole);
+    if (!tables.services.empty())
+      add_part(tables.services, [this](const auto& entry) { hash_.add(entry.second.record); });
     return hash_.hash().a;
   }
 

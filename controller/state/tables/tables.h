@@ -18,9 +18,9 @@
 #include "controller/state/ledger/ledger.h"
 #include "controller/state/tables/active_scheduler.h"
 #include "controller/state/tables/bounds.h"
+#include "controller/state/tables/certificate_table.h"
 #include "controller/state/tables/choice_cache.h"
 #include "controller/state/tables/cluster_time.h"
-#include "controller/state/tables/certificate_table.h"
 #include "controller/state/tables/host_table.h"
 #include "controller/state/tables/identity.h"
 #include "controller/state/tables/intern.h"
@@ -30,6 +30,7 @@
 #include "controller/state/tables/lineage.h"
 #include "controller/state/tables/policy_table.h"
 #include "controller/state/tables/refusal.h"
+#include "controller/state/tables/service_table.h"
 #include "controller/state/tables/sessions.h"
 #include "controller/state/tables/submit_keys.h"
 #include "controller/state/tables/token_table.h"
@@ -48,6 +49,7 @@ struct Tables {
   uint64_t access_changes = 0;  // not replicated
   TokenTable tokens;
   CertificateTable certificates;
+  ServiceTable services;
   Ledger ledger;
   JobTable jobs{&queues};
   HostTable hosts;
@@ -137,6 +139,7 @@ struct ApplyContext {
   std::set<JobId> fenced;                  // that have one unfenced run fewer: see unfenced.h
   std::set<std::string> hosts, hosts_removed, queues, queues_removed;
   std::set<std::string> reservations, reservations_removed;
+  std::set<std::string> services;                  // whose replicas may have to change, by label
   std::set<std::string> policies;                  // by key_of
   std::map<std::string, Policy> policies_removed;  // kind and names
   std::map<std::string, uint64_t> outboxes;

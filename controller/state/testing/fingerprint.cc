@@ -50,6 +50,7 @@ std::string State::fingerprint() const {
   for (const HostWeight& list : tables.host_weights.lists()) digest.add(list);
   for (const auto& [key, token] : tables.tokens) digest.add(token);
   for (const auto& [serial, record] : tables.certificates) digest.add(record);
+  for (const auto& [label, service] : tables.services) digest.all(service.record, service.spec);
   for (const auto& entry : tables.jobs.all()) digest.add_job(tables.jobs.row(entry));
   for (const auto& [name, record] : tables.jobs.users()) {
     const User& user = record.user;

@@ -87,6 +87,14 @@ class ClockStep {
     }
   }
 
+  void move_services() {
+    for (auto& [label, service] : tables_.services) {
+      ServiceRecord& record = service.record;
+      move(record.retry_ms, record.due_ms);
+      for (ServiceReplica& replica : record.replicas) move(replica.since_ms, replica.busy_ms);
+    }
+  }
+
  private:
   // 0 means that there is no such time.
   template <typename... Times>
@@ -184,6 +192,7 @@ void follow_clock(ApplyContext& context, const Entry& entry) {
     step.move_jobs();
     step.move_hosts();
     step.move_pools();
+    step.move_services();
     move_revocations(tables);
   }
   // Workers compute the age of a restore. A step back may precede it, so only this direction counts.

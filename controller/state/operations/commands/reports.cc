@@ -126,6 +126,8 @@ void started(ApplyContext& context, Job& job, const Report& report) {
   note_mail_event(context.tables.jobs, job, kMailAtStart);
   note_launch(context, job);
   if (job.admin_suspend) begin_pause(context, job);
+  if (report.port != 0 && job.spec.options->free_port)
+    edit_attempts(job, [&report](AttemptLog& log) { log.port = report.port; });
   if (!report.output_start.empty())
     edit_attempts(job, [&report](AttemptLog& log) { log.output_start = report.output_start; });
   if (!job.reason.is(code::kPreemptedByNotice, code::kPoolLimitReached))

@@ -321,11 +321,36 @@ std::optional<Result> repeated_submission(const Tables& tables, const Identity& 
   return duplicate(*made, spec);
 }
 
+void drop_service_fields(JobSpec& spec) {
+  const JobOptions& asked = spec.options;
+  if (asked.service.empty() && !asked.defines_service) return;
+  JobOptions options = asked;
+  options.defines_service = false;
+  options.service_replicas = 0;
+  options.service.clear();
+  options.service_ready_path.clear();
+  options.service_users.clear();
+  spec.options = std::move(options);
+}
+
+Result submit_replica(ApplyContext& context, const JobSpec& request) {
+  const Tables& tables = context.tables;
+  Job record;
+  JobSpec& spec = record.spec = request;
+  if (Result r = settle_request(tables, spec); r.status) return r;
+  note_given_tasks(tables, spec);
+  if (Result r = admit_automatically(tables, Route::kSubmit, spec); r.status) return r;
+  Command command;
+  command.who = owner_identity(tables, spec);
+  return add_jobs(context, command, std::move(record));
+}
+
 Result submit(ApplyContext& context, const Command& command, const JobSpec& request) {
   const Tables& tables = context.tables;
   Job record;  // filled in place: a job is large, and each move of it slows a replay
   JobSpec& spec = record.spec = JobSpec(request);  // assigned strings would get spare capacity
   if (spec.body == nullptr) spec.body = std::make_shared<const JobBody>();
+  drop_service_fields(spec);
   const bool for_ssh = tables.follows(rule::kSshSteps) && is_own_ssh_step(command.who, spec);
   if (Result r = for_ssh ? Result() : set_owner(command.who, spec); r.status) return r;
   if (spec.step && (for_ssh || is_privileged(command.who))) {

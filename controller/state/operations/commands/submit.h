@@ -13,6 +13,13 @@ namespace xce::state {
 // E_XCE_DUP_JOB (submit key).
 Result submit(ApplyContext& context, const Command& command, const JobSpec& spec);
 
+// Adds a job for a service, by the rules for a submission of its owner. Its request was accepted
+// earlier by try_submit().
+Result submit_replica(ApplyContext& context, const JobSpec& request);
+
+// Only the controllers make a job a replica, so a copy of one is an ordinary job.
+void drop_service_fields(JobSpec& spec);
+
 // What submit() returns if the submit key has already made a job.
 std::optional<Result> repeated_submission(const Tables& tables, const Identity& who, JobSpec spec);
 

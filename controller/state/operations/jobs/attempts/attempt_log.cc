@@ -56,6 +56,7 @@ void inherit_attempt(const Job& job, Job& step) {
   edit_attempts(step, [&job](AttemptLog& log) {
     log.lease_ms = job.attempts->lease_ms;
     log.checkpoint = job.attempts->checkpoint;
+    log.port = job.attempts->port;
   });
 }
 
@@ -82,6 +83,7 @@ void clear_attempt(Job& job) {
     log.script_usage = {};
     log.first_failure.clear();
     log.output_start.clear();
+    log.port = 0;
     log.gpu_usage.clear();
     log.outcome = JobState::kPending;
     log.outcome_why = Why::kNone;

@@ -107,22 +107,30 @@ void avoid_failed_hosts(ApplyContext& context, Job& job) {
   if (!tables.follows(rule::kFailedTasks) || earlier.empty() ||
       suspect_host(tables, job.spec, earlier.back()).empty())
     return;
-  std::vector<std::string> excluded = unusable_hosts(tables, job.spec);
-  std::vector<std::string> avoided;
+  std::vector<std::string> suspects;
   for (auto attempt = earlier.rbegin(); attempt != earlier.rend(); ++attempt) {
     const std::string host = suspect_host(tables, job.spec, *attempt);
-    if (tables.hosts.find(host) == nullptr ||
-        std::count(avoided.begin(), avoided.end(), host) != 0) {
-      continue;
-    }
+    if (suspects.size() < kMaxAvoidedHosts && tables.hosts.find(host) != nullptr &&
+        std::count(suspects.begin(), suspects.end(), host) == 0)
+      suspects.push_back(host);
+  }
+  const int64_t for_ms = earlier.back().host_count > 1 ? kAvoidAfterTaskMs : kAvoidAfterScriptMs;
+  avoid_hosts(context, job, suspects,
+              std::max(context.now_ms, job.spec.options->begin_ms) + for_ms);
+}
+
+void avoid_hosts(ApplyContext& context, Job& job, const std::vector<std::string>& hosts,
+                 int64_t until_ms) {
+  const Tables& tables = context.tables;
+  std::vector<std::string> excluded = unusable_hosts(tables, job.spec);
+  std::vector<std::string> avoided;
+  for (const std::string& host : hosts) {
+    if (std::count(avoided.begin(), avoided.end(), host) != 0) continue;
     excluded.push_back(host);
-    if (avoided.size() == kMaxAvoidedHosts || !fits_without(tables, job.spec, excluded)) break;
+    if (!fits_without(tables, job.spec, excluded)) break;
     avoided.push_back(host);
   }
   if (avoided.empty()) return;
-  const Attempt& last = earlier.back();
-  const int64_t for_ms = last.host_count > 1 ? kAvoidAfterTaskMs : kAvoidAfterScriptMs;
-  const int64_t until_ms = std::max(context.now_ms, job.spec.options->begin_ms) + for_ms;
   std::sort(avoided.begin(), avoided.end());
   context.tables.jobs.set_avoided(job, {fold(avoided), until_ms});
 }

@@ -4,6 +4,8 @@
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_STEPS_FAILED_TASKS_H_
 
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "controller/state/tables/tables.h"
 
@@ -24,6 +26,11 @@ void note_step_failure(ApplyContext& context, const Job& step);
 // The job now waits for a retry. Makes it avoid the hosts on which its attempts failed, as far as
 // the other hosts could run it.
 void avoid_failed_hosts(ApplyContext& context, Job& job);
+
+// Makes a waiting job avoid these hosts until then, as far as the other hosts could run it. The first
+// ones are the most important.
+void avoid_hosts(ApplyContext& context, Job& job, const std::vector<std::string>& hosts,
+                 int64_t until_ms);
 
 // Lets a waiting job use all hosts again if its time to avoid some has passed. Returns whether so.
 bool stop_avoiding_if_due(ApplyContext& context, JobId id);
