@@ -10,6 +10,8 @@
 #include "model/codes/coded_status.h"
 #include "model/codes/pools.h"
 #include "model/codes/reasons.h"
+#include "model/text/words.h"
+#include "model/tunnel/login.h"
 
 namespace xce::cli {
 
@@ -97,6 +99,7 @@ absl::StatusOr<int> change_each(const Context& context, Session& session, const 
 }
 
 std::string user_name() {
+  if (const auto account = tunnel::cluster_account()) return account->name;
   const passwd* entry = getpwuid(geteuid());
   return entry != nullptr ? entry->pw_name : absl::StrCat(geteuid());
 }

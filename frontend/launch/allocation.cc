@@ -103,9 +103,11 @@ absl::StatusOr<std::unique_ptr<Allocation>> Allocation::get(
       records->kill();
       return absl::CancelledError(absl::StrCat("interrupted: job ", result.job, " was killed"));
     }
+    RETURN_IF_ERROR(holder->hub->refusal());
     for (Job& now : news) {
       const bool changed = job.id == 0 || now.state != job.state || now.why != job.why;
       job = std::move(now);
+      if (!job.allocs.empty()) holder->hub->reach(0, job.allocs[0].host);
       if (job.state == JobState::kFailed && job.why == Why::kExitCode &&
           !holder->hub->ever_connected(0))
         return absl::AbortedError(

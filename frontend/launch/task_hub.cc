@@ -11,11 +11,15 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <set>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/base/status_macros.h"
 #include "common/net/own_address.h"
+#include "frontend/session/terminal.h"
+#include "model/tunnel/link.h"
 
 namespace xce::cli {
 namespace {
@@ -23,6 +27,7 @@ namespace {
 constexpr size_t kKeyBytes = 32;
 constexpr size_t kMaxAddresses = 8;
 constexpr size_t kMaxCallers = 1000;      // beside one a host
+constexpr int64_t kNoticeEveryMs = 60 * 1000;
 constexpr int64_t kCallerMs = 60 * 1000;  // to say who they are
 
 bool is_loopback(const std::string& address) {
@@ -40,8 +45,7 @@ TaskHub::~TaskHub() {
   if (fd_ >= 0) close(fd_);
 }
 
-absl::StatusOr<std::unique_ptr<TaskHub>> TaskHub::open(size_t hosts, Ports ports,
-                                                       const std::string& towards) {
+absl::StatusOr<std::unique_ptr<TaskHub>> TaskHub::with_new_key(size_t hosts) {
   rlimit files{};  // one a host, and those of the tasks' output
   if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
     files.rlim_cur = files.rlim_max;
@@ -53,6 +57,18 @@ absl::StatusOr<std::unique_ptr<TaskHub>> TaskHub::open(size_t hosts, Ports ports
   if (getrandom(key.data(), key.size(), 0) != static_cast<ssize_t>(key.size()))
     return absl::InternalError("cannot get random numbers from the kernel");
   hub->context_ = net::TlsContext::of_key(key);
+  return hub;
+}
+
+absl::StatusOr<std::unique_ptr<TaskHub>> TaskHub::open_outside(size_t hosts) {
+  ASSIGN_OR_RETURN(std::unique_ptr<TaskHub> hub, with_new_key(hosts));
+  hub->meeting_.hosts_listen = true;
+  return hub;
+}
+
+absl::StatusOr<std::unique_ptr<TaskHub>> TaskHub::open(size_t hosts, Ports ports,
+                                                       const std::string& towards) {
+  ASSIGN_OR_RETURN(std::unique_ptr<TaskHub> hub, with_new_key(hosts));
   const absl::Status listens = hub->listen(ports);
   if (!listens.ok()) return listens;
   hub->find_addresses(towards);
@@ -95,7 +111,41 @@ void TaskHub::find_addresses(const std::string& towards) {
   out.push_back("127.0.0.1");
 }
 
+void TaskHub::reach(uint32_t place, const std::string& host) {
+  if (!meeting_.hosts_listen || hosts_[place].dialer != nullptr) return;
+  const tunnel::LinkName name(meeting_.key, place);
+  hosts_[place].dialer = std::make_unique<LinkDialer>(
+      name.request(host, name.step_ports()),
+      [this, place](UniqueFd fd) { add_caller(fd.release(), &hosts_[place]); });
+}
+
+void TaskHub::leave(uint32_t place) { hosts_[place].dialer.reset(); }
+
+absl::Status TaskHub::refusal() const {
+  for (const Host& host : hosts_)
+    if (host.dialer != nullptr && !host.dialer->failure().ok() &&
+        !absl::IsUnavailable(host.dialer->failure()))
+      return host.dialer->failure();
+  return absl::OkStatus();
+}
+
+void TaskHub::join_dialers(stream::Turn* turn) {
+  std::set<const Host*> calling;
+  for (const auto& caller : callers_) calling.insert(caller->dialed);
+  for (Host& host : hosts_) {
+    if (host.dialer == nullptr || host.socket != nullptr || calling.count(&host) != 0) continue;
+    host.dialer->join(turn);
+    if (!host.dialer->take_outage() || stream::steady_ms() < next_notice_ms_) continue;
+    next_notice_ms_ = stream::steady_ms() + kNoticeEveryMs;
+    complain(absl::StrCat("still trying: ", host.dialer->failure().message()));
+  }
+}
+
 std::string TaskHub::unreached_text() const {
+  if (meeting_.hosts_listen)
+    return absl::StrCat("was not reached through the API server, which needs a worker of 0.8 or ",
+                        "later and the host's ports ", tunnel::kFirstStepPort, "-",
+                        tunnel::kLastStepPort);
   return absl::StrCat("could not connect to this command, at port ", meeting_.port, " of ",
                       absl::StrJoin(meeting_.addresses, " or "),
                       "; run the command on a machine that the hosts can reach, or open the "
@@ -115,15 +165,19 @@ void TaskHub::hold(bool held) {
   for (Host& host : hosts_) host.link.hold(held);
 }
 
+void TaskHub::add_caller(int fd, const Host* dialed) {
+  callers_.push_back(std::make_unique<Caller>(
+      Caller{std::make_unique<stream::Socket>(fd, context_, net::TlsSession::Side::kServer), "",
+             stream::steady_ms(), dialed}));
+}
+
 void TaskHub::accept_all() {
   for (int fd; (fd = accept4(fd_, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0;) {
     if (callers_.size() >= hosts_.size() + kMaxCallers) {
       close(fd);
       continue;
     }
-    callers_.push_back(std::make_unique<Caller>(
-        Caller{std::make_unique<stream::Socket>(fd, context_, net::TlsSession::Side::kServer), "",
-               stream::steady_ms()}));
+    add_caller(fd, nullptr);
   }
 }
 
@@ -169,6 +223,7 @@ void TaskHub::join(stream::Turn* turn, const Hear& each) {
   };
   callers_.erase(std::remove_if(callers_.begin(), callers_.end(), is_over), callers_.end());
   turn->add(fd_, POLLIN, [this] { accept_all(); });
+  if (meeting_.hosts_listen) join_dialers(turn);
   for (const auto& caller : callers_)
     turn->add(caller->socket->fd(), caller->socket->events(),
               [this, one = caller.get(), &each] { hear_caller(one, each); });

@@ -1,5 +1,5 @@
-// Where a command listens for the hosts of its step: a link to each that outlives connections. I/O;
-// for a poll loop of one thread.
+// Where a command listens for the hosts of its step: a link to each that outlives connections. A
+// command outside the cluster dials them instead. I/O; for a poll loop of one thread.
 #ifndef XCE_FRONTEND_LAUNCH_TASK_HUB_H_
 #define XCE_FRONTEND_LAUNCH_TASK_HUB_H_
 
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "frontend/launch/link_dialer.h"
 #include "model/stream/link.h"
 #include "model/stream/messages.h"
 #include "model/stream/socket.h"
@@ -30,11 +31,20 @@ class TaskHub {
   // that hosts try. Unavailable: no port is free.
   static absl::StatusOr<std::unique_ptr<TaskHub>> open(size_t hosts, Ports ports,
                                                        const std::string& towards);
+  // For a command outside the cluster.
+  static absl::StatusOr<std::unique_ptr<TaskHub>> open_outside(size_t hosts);
   ~TaskHub();
   TaskHub(const TaskHub&) = delete;
   TaskHub& operator=(const TaskHub&) = delete;
 
   const stream::Meeting& meeting() const { return meeting_; }
+
+  // The controllers have placed the step on this host. Only a command outside the cluster cares.
+  void reach(uint32_t place, const std::string& host);
+  // It need not be reached again. Not while a turn runs.
+  void leave(uint32_t place);
+  // An error once the API server has refused for good, as it does after a token's revocation.
+  absl::Status refusal() const;
 
   // Continues a sentence about a host that gave up before it was ever connected.
   std::string unreached_text() const;
@@ -61,13 +71,18 @@ class TaskHub {
     stream::Link link;
     std::unique_ptr<stream::Socket> socket;
     bool met = false;
+    std::unique_ptr<LinkDialer> dialer;
   };
   struct Caller {  // it has not said yet which host it is
     std::unique_ptr<stream::Socket> socket;
     std::string said;
     int64_t since_ms;
+    const Host* dialed = nullptr;
   };
   explicit TaskHub(size_t hosts);
+  static absl::StatusOr<std::unique_ptr<TaskHub>> with_new_key(size_t hosts);
+  void add_caller(int fd, const Host* dialed);
+  void join_dialers(stream::Turn* turn);
   absl::Status listen(Ports ports);
   void find_addresses(const std::string& towards);
   void accept_all();
@@ -78,6 +93,7 @@ class TaskHub {
   int fd_ = -1;
   std::shared_ptr<const net::TlsContext> context_;
   stream::Meeting meeting_;
+  int64_t next_notice_ms_ = 0;
   std::vector<Host> hosts_;
   std::vector<std::unique_ptr<Caller>> callers_;
 };

@@ -37,7 +37,9 @@
 #include "model/stream/layout.h"
 #include "model/stream/lines.h"
 #include "model/stream/mpi_watch.h"
+#include "model/stream/ports.h"
 #include "model/stream/stop_mark.h"
+#include "model/tunnel/login.h"
 
 namespace xce::cli {
 namespace {
@@ -168,6 +170,8 @@ class TaskRunner {
   std::unique_ptr<TaskHub> hub_;
   std::unique_ptr<TaskRecords> records_;
   std::unique_ptr<TaskOutput> output_;
+  stream::ForwardedPorts ports_{
+      [this](stream::Link::Message message) { hub_->send(0, std::move(message)); }};
   std::optional<TaskStops> stops_;
   std::optional<stream::Layout> layout_;
   std::vector<Host> hosts_;
@@ -423,7 +427,7 @@ void TaskRunner::read_input(Input* input) {
 }
 
 void TaskRunner::hear(uint32_t host, const Message& message) {
-  if (message.rank >= ended_.size()) return;
+  if (ports_.take(message) || message.rank >= ended_.size()) return;
   const int status = static_cast<int>(message.value);
   switch (message.kind) {
     case Message::kOutput:
@@ -558,6 +562,7 @@ void TaskRunner::take_records() {
       step_name_ = StrCat("StepId=", job.spec.step->job, ".", job.spec.step->number);
     if (!job.allocs.empty() && !std::exchange(host.placed, true)) {
       host.name = job.allocs[0].host;  // a movable step may start elsewhere
+      if (!is_ended(job.state)) hub_->reach(job.id - first_, host.name);
       const std::vector<uint32_t>& ranks = layout_->ranks(job.id - first_);
       if (run_.verbose)
         run_.notice(StrCat("launching ", step_name_, " on host ", host.name, ", ", ranks.size(),
@@ -602,6 +607,7 @@ void TaskRunner::note_links() {
   bool awaits_records = ending_;
   for (uint32_t place = 0; place < hosts_.size(); ++place) {
     const Host& host = hosts_[place];
+    if (host.record && !is_missing(*host.record)) hub_->leave(place);
     links += hub_->connected(place) ? 1 : 0;
     awaits_records = awaits_records || !host.placed || (host.left != 0 && !hub_->connected(place));
   }
@@ -727,10 +733,13 @@ absl::StatusOr<int> TaskRunner::run() {
   const TaskHub::Hear hear_it = [this](uint32_t host, const Message& message) {
     hear(host, message);
   };
+  ports_.accept_from(run_.forward_from, run_.forward_to);
   while (!over()) {
+    RETURN_IF_ERROR(hub_->refusal());
     stream::Turn turn;
     look_at_hosts(&turn);
     note_links();
+    if (hosts_[0].left != 0) ports_.join(&turn, hub_->full(0));
     hub_->join(&turn, hear_it);
     if (run_.allocation != nullptr) run_.allocation->join(&turn);
     output_->join(&turn);
@@ -761,6 +770,7 @@ absl::StatusOr<int> TaskRunner::run() {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<TaskHub>> open_hub(Session& session, size_t hosts) {
+  if (tunnel::is_outside()) return TaskHub::open_outside(hosts);
   ASSIGN_OR_RETURN(const Ports ports, step_ports());
   char master[300] = "";
   xcecli_current_master(session.ctx(), master, sizeof master);

@@ -53,6 +53,9 @@ struct TaskRun {
   bool label = false;   // the rank before each line
   bool unbuffered = false;  // do not wait for whole lines, except to label them
   bool pty = false;     // a terminal for rank 0
+  // Connections to this listening socket go to that port on the first host.
+  int forward_from = -1;
+  uint16_t forward_to = 0;
 
   bool end_all_on_failure = false;   // of one task
   uint32_t wait_s = 0;               // for the others after the first task has ended; 0: for ever

@@ -15,6 +15,7 @@
 #include "frontend/session/authority_call.h"
 #include "frontend/session/token_key.h"
 #include "model/text/parse.h"
+#include "model/tunnel/login.h"
 
 namespace xce::cli {
 namespace {
@@ -78,6 +79,11 @@ absl::StatusOr<std::string> own_token(const Masters& masters, const Tls& tls,
     ASSIGN_OR_RETURN(const std::string text, read_up_key());
     return web_token(text, {Role::kUser, user, true, geteuid(), getegid()}, true,
                      life_s == 0 ? kMaxLoginHours * 3600 : life_s);  // a restart changes the key
+  }
+  if (tunnel::is_outside()) {
+    return absl::FailedPreconditionError(
+        "this machine gets no new tokens through the API server; to renew its own, run "
+        "'xce login URL'");
   }
   if (tls.ca.empty()) {
     return absl::FailedPreconditionError(

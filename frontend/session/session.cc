@@ -31,6 +31,7 @@
 #include "model/codes/coded_status.h"
 #include "model/codes/oversized.h"
 #include "model/text/words.h"
+#include "model/tunnel/login.h"
 
 namespace xce::cli {
 namespace {
@@ -70,6 +71,7 @@ const char* next_step(absl::StatusCode code) {
 // A controller's name, when all of them are unknown for sure and at once. Name servers that are
 // silent or in trouble may tell later: then the connection waits for them.
 std::string unknown_name(const xce_client_config_t& config) {
+  if (tunnel::is_outside()) return "";  // the API server resolves them
   for (int i = 0; i < config.nmasters; ++i) {
     if (in_addr numeric; inet_pton(AF_INET, config.masters[i], &numeric) == 1) return "";
     const auto answer = call_within(kNamesMs, [host = std::string(config.masters[i])] {

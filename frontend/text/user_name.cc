@@ -1,10 +1,13 @@
 #include "frontend/text/user_name.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 
 #include "absl/strings/numbers.h"
 #include "common/base/user_database.h"
 #include "model/text/parse.h"
+#include "model/tunnel/login.h"
 
 namespace xce::slurm {
 
@@ -19,12 +22,19 @@ UserName UserName::typed(const std::string& word) {
 }
 
 UserName UserName::with_uid(uint32_t uid) {
+  if (const auto account = tunnel::cluster_account())  // this machine's numbers mean nothing there
+    return uid == account->uid ? stored(account->name) : UserName(std::to_string(uid), uid);
   if (const auto user = unix_user_with_id(uid).entry) return stored(user->name);
   return {std::to_string(uid), uid};
 }
 
+UserName UserName::caller() {
+  const auto account = tunnel::cluster_account();
+  return account ? stored(account->name) : with_uid(::getuid());
+}
+
 bool UserName::is_valid() const {
-  return is_unknown_uid() || unix_user_named(text_).entry.has_value();
+  return is_unknown_uid() || unix_user_named(text_).entry.has_value() || tunnel::is_outside();
 }
 
 std::string UserName::full_name() const {

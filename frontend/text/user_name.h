@@ -16,13 +16,15 @@ class UserName {
   // As in Slurm, digits are a UID only if no user has them as a login name.
   static UserName typed(const std::string& word);
   static UserName with_uid(uint32_t uid);
+  // This process's user, as the cluster knows them.
+  static UserName caller();
   // For a name that the cluster has reported.
   static UserName stored(std::string name) { return {std::move(name), std::nullopt}; }
 
   // The login name, or the digits of a UID that this machine does not know.
   const std::string& text() const { return text_; }
   bool is_unknown_uid() const { return unknown_uid_.has_value(); }
-  // False for a name that this machine does not know.
+  // False for a name that this machine does not know, unless it is outside the cluster.
   bool is_valid() const;
   // From the user database; "" if it has none.
   std::string full_name() const;

@@ -1,6 +1,5 @@
 #include "libxce/client/found_settings.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <toml++/toml.h>
 #include <unistd.h>
@@ -24,6 +23,7 @@
 #include "model/codes/client.h"
 #include "libxce/client/settings.h"
 #include "model/tls/voucher.h"
+#include "model/tunnel/login.h"
 
 namespace xce::client {
 namespace {
@@ -63,13 +63,6 @@ absl::StatusOr<std::string> text_of(const std::string& path, const std::string& 
   }
 }
 
-std::string config_folder() {
-  const char* xdg = std::getenv("XDG_CONFIG_HOME");
-  if (xdg != nullptr && xdg[0] == '/') return std::string(xdg) + "/xce";
-  const char* home = std::getenv("HOME");
-  return home != nullptr && home[0] != '\0' ? std::string(home) + "/.config/xce" : "";
-}
-
 // Whether `folder` is in a HOME that belongs to another user, and this process may not enter it.
 // A program that drops its privileges often keeps root's HOME, whose settings are not its own.
 bool is_closed_in_foreign_home(const std::string& folder) {
@@ -79,16 +72,6 @@ bool is_closed_in_foreign_home(const std::string& folder) {
   struct stat info {};
   return folder.rfind(prefix, 0) == 0 && stat(home.c_str(), &info) == 0 &&
          info.st_uid != geteuid() && stat((folder + "/.").c_str(), &info) != 0 && errno == EACCES;
-}
-
-bool is_locked(const std::string& path) {
-  const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return false;
-  struct flock lock {};
-  lock.l_type = F_RDLCK;
-  const bool locked = fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-  close(fd);
-  return locked;
 }
 
 // In a job under `xce join --run`, the settings in its worker's data directory; otherwise "".
@@ -155,22 +138,18 @@ std::vector<std::string> config_files(const std::string& flag) {
   const char* env = std::getenv("XCE_MASTERS");
   const bool named = !flag.empty() || (env != nullptr && env[0] != '\0');
   const std::string up = up_file(), of_worker = file_of_own_worker();
-  if (!named && is_locked(up) && (of_worker.empty() || name_same_cluster(up, of_worker)))
+  if (!named && tunnel::is_up_running() && (of_worker.empty() || name_same_cluster(up, of_worker)))
     files.push_back(up);
   if (!of_worker.empty()) files.push_back(of_worker);
-  const std::string folder = config_folder();
+  if (tunnel::is_outside()) files.push_back(tunnel::login_folder() + "/xce.toml");
+  const std::string folder = tunnel::config_folder();
   if (!folder.empty() && !is_closed_in_foreign_home(folder))
     files.push_back(folder + "/config.toml");
   files.push_back("/etc/xce/xce.toml");
   return files;
 }
 
-std::string up_file() {
-  char host[256] = "";  // the home directory may be that of many machines
-  gethostname(host, sizeof host - 1);
-  const std::string folder = config_folder();
-  return folder.empty() ? "" : absl::StrCat(folder, "/up.", host, ".toml");
-}
+std::string up_file() { return tunnel::up_file(); }
 
 namespace {
 

@@ -36,6 +36,7 @@ absl::StatusOr<std::string> find_text(const std::string& key, const std::string&
 // ~/.config/xce/config.toml (or under XDG_CONFIG_HOME) and /etc/xce/xce.toml. Before them, while
 // `xce up` runs, up_file(): unless another cluster is named by --masters, which is `flag`, or
 // XCE_MASTERS. The user's file is left out if its folder is closed and in another user's HOME.
+// The settings of `xce login URL` come first where they apply (model/tunnel/login.h).
 std::vector<std::string> config_files(const std::string& flag = "");
 // Where this user's `xce up` on this host writes how to reach its cluster. It holds a lock on that
 // file for as long as it runs. "": there is no home directory.

@@ -7,10 +7,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "libxce/failover/client_log.h"
+#include "model/tunnel/stream.h"
 
 namespace xce::client {
 namespace {
@@ -84,8 +86,42 @@ bool Connection::still_trusted() {
 }
 
 void Connection::open() {
+  if (const std::string folder = credentials_ == nullptr ? "" : credentials_->tunnel_folder();
+      !folder.empty())
+    return open_tunnel(folder);
   addresses_ = names_->known(peer_.host, peer_.port);
   connect_next();
+}
+
+// The API server resolves the name. The handshake does not wait for its answer, to save a round trip.
+void Connection::open_tunnel(const std::string& folder) {
+  absl::StatusOr<UniqueFd> fd = tunnel::open_stream(folder, "controller " + to_string(peer_));
+  if (!fd.ok()) return fail_later(error_of_tunnel(fd.status()));
+  tcp_ = new uv_tcp_t;
+  uv_tcp_init(loop_, tcp_);  // cannot fail: it makes no socket
+  tcp_->data = this;
+  if (const int rc = uv_tcp_open(tcp_, fd->get()); rc != 0) return fail_later(-rc);
+  std::ignore = fd->release();
+  tunnel_answer_.emplace();
+  later([](Connection* c) { c->begin(); });
+}
+
+int Connection::error_of_tunnel(const absl::Status& refusal) {
+  rejection_ = std::string(refusal.message());
+  log_line(XCE_LOG_INFO, absl::StrCat("no tunnel to ", to_string(peer_), ": ", rejection_));
+  return absl::IsUnavailable(refusal) ? ECONNREFUSED : EKEYREJECTED;
+}
+
+// Removes the answer from the front of `bytes`. False while it is incomplete, and after a refusal.
+bool Connection::take_tunnel_answer(std::string_view* bytes) {
+  const size_t end = bytes->find('\n');
+  tunnel_answer_->append(bytes->substr(0, end));
+  if (end == std::string_view::npos) return false;
+  bytes->remove_prefix(end + 1);
+  const absl::Status answer = tunnel::parse_answer(*tunnel_answer_).status();
+  tunnel_answer_.reset();
+  if (!answer.ok()) fail(error_of_tunnel(answer));
+  return answer.ok() && !bytes->empty();
 }
 
 // Only a name without addresses is waited for, so that a slow name server cannot delay a failover.
@@ -125,12 +161,16 @@ void Connection::connect_next() {
 
 // Reports a failure from a fresh turn of the loop, so that open() never calls back.
 void Connection::fail_later(int error) {
+  later([error](Connection* c) { c->fail(error); });
+}
+
+void Connection::later(std::function<void(Connection*)> action) {
   struct Later {
     uv_timer_t timer;
     std::weak_ptr<Connection> connection;
-    int error;
+    std::function<void(Connection*)> action;
   };
-  auto* later = new Later{{}, weak_from_this(), error};
+  auto* later = new Later{{}, weak_from_this(), std::move(action)};
   uv_timer_init(loop_, &later->timer);
   later->timer.data = later;
   uv_timer_start(
@@ -138,10 +178,9 @@ void Connection::fail_later(int error) {
       [](uv_timer_t* timer) {
         auto* l = static_cast<Later*>(timer->data);
         const auto connection = l->connection.lock();
-        const int why = l->error;
         uv_close(reinterpret_cast<uv_handle_t*>(timer),
                  [](uv_handle_t* h) { delete static_cast<Later*>(h->data); });
-        if (connection != nullptr) connection->fail(why);
+        if (connection != nullptr) l->action(connection.get());
       },
       0, 0);
 }
@@ -161,19 +200,24 @@ void Connection::on_connect(uv_connect_t* request, int status) {
   uv_os_fd_t fd;
   if (uv_fileno(reinterpret_cast<uv_handle_t*>(handle), &fd) == 0)
     setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &kUserTimeoutMs, sizeof kUserTimeoutMs);
-  c->last_heard_ms = uv_now(c->loop_);
-  if (const int rc = uv_read_start(reinterpret_cast<uv_stream_t*>(handle), on_alloc, on_read);
+  c->begin();
+}
+
+void Connection::begin() {
+  if (tcp_ == nullptr) return;
+  last_heard_ms = uv_now(loop_);
+  if (const int rc = uv_read_start(reinterpret_cast<uv_stream_t*>(tcp_), on_alloc, on_read);
       rc != 0) {
-    c->fail(-rc);
+    fail(-rc);
     return;
   }
-  const auto self = c->shared_from_this();
-  if (c->credentials_ != nullptr) {
-    c->context_ = c->current_context();
-    c->tls_ = std::make_unique<net::TlsSession>(c->context_, net::TlsSession::Side::kClient);
-    c->write_raw(c->tls_->take_output());
+  const auto self = shared_from_this();
+  if (credentials_ != nullptr) {
+    context_ = current_context();
+    tls_ = std::make_unique<net::TlsSession>(context_, net::TlsSession::Side::kClient);
+    write_raw(tls_->take_output());
   }
-  if (c->events_ != nullptr) c->events_->on_connected(c);
+  if (events_ != nullptr) events_->on_connected(this);
 }
 
 void Connection::on_alloc(uv_handle_t* handle, size_t, uv_buf_t* buffer) {
@@ -192,7 +236,7 @@ void Connection::on_read(uv_stream_t* stream, ssize_t n, const uv_buf_t* buffer)
   auto* c = static_cast<Connection*>(stream->data);
   if (c == nullptr || n == 0) return;
   if (n < 0) {
-    if (c->tls_ != nullptr && !c->tls_->established())
+    if (c->tls_ != nullptr && !c->tls_->established() && !c->tunnel_answer_)
       log_line(XCE_LOG_WARN, absl::StrCat(to_string(c->peer_),
                                           " closed the connection during the TLS handshake; check "
                                           "that this controller uses TLS"));
@@ -218,6 +262,7 @@ void Connection::read_now() {
 }
 
 void Connection::received(std::string_view bytes) {
+  if (tunnel_answer_ && !take_tunnel_answer(&bytes)) return;
   std::string plain;
   if (tls_ != nullptr) {
     if (!decrypt(bytes, &plain)) return;

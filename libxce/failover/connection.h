@@ -8,7 +8,9 @@
 #include <uv.h>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -69,11 +71,16 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   std::shared_ptr<const net::TlsContext> current_context();
   int descriptor() const;  // -1 without a socket
+  void open_tunnel(const std::string& folder);
+  void begin();
+  bool take_tunnel_answer(std::string_view* bytes);
+  int error_of_tunnel(const absl::Status& refusal);
   void connect_next();
   bool look_up_again();
   void drop_socket();
   void fail(int error);
   void fail_later(int error);
+  void later(std::function<void(Connection*)> action);
   void dispatch_frames();
   void received(std::string_view bytes);
   bool decrypt(std::string_view bytes, std::string* plain);
@@ -92,6 +99,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   size_t next_address_ = 0;
   int last_error_ = 0;
   std::string rejection_;
+  std::optional<std::string> tunnel_answer_;  // while it is incomplete
   net::FrameDecoder decoder_{net::kMaxFrame, 1 << 20};  // keeps room for the next page of a list
 };
 

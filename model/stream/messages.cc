@@ -14,6 +14,7 @@ namespace {
 
 constexpr size_t kHead = 9;  // kind, rank, value
 constexpr size_t kKeyBytes = 32;
+constexpr char kListen[] = "listen";
 
 }  // namespace
 
@@ -45,12 +46,15 @@ void send_pieces(Message::Kind kind, std::string_view bytes,
 }
 
 std::string to_text(const Meeting& meeting) {
+  if (meeting.hosts_listen) return absl::StrCat(absl::BytesToHexString(meeting.key), "/", kListen);
   return absl::StrCat(absl::BytesToHexString(meeting.key), "/", meeting.port, "/",
                       absl::StrJoin(meeting.addresses, ","));
 }
 
 std::optional<Meeting> parse_meeting(const std::string& text) {
   const std::vector<std::string> parts = absl::StrSplit(text, '/');
+  if (parts.size() == 2 && parts[0].size() == 2 * kKeyBytes && parts[1] == kListen)
+    return Meeting{absl::HexStringToBytes(parts[0]), 0, {}, /*hosts_listen=*/true};
   uint32_t port = 0;
   if (parts.size() != 3 || parts[0].size() != 2 * kKeyBytes || !absl::SimpleAtoi(parts[1], &port) ||
       port == 0 || port > 65535 || parts[2].empty())

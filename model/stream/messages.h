@@ -26,6 +26,12 @@
 //   kEnd                       exit code               of an allocation
 //   kGroupDone                 1: the last piece       a piece of the result: see groups.h
 //   kRelay      sending host   1: the last piece       the same piece
+//
+//   by either, for the connection of ports.h whose number is the rank
+//   kPortOpen                  the host's port
+//   kPortData                                          what was read; none: that was all
+//   kPortCredit                bytes that were written
+//   kPortReset
 #ifndef XCE_MODEL_STREAM_MESSAGES_H_
 #define XCE_MODEL_STREAM_MESSAGES_H_
 
@@ -59,7 +65,11 @@ struct Message {
     kGroupPart,
     kGroupDone,
     kMpiBegan,
-    kRelay
+    kRelay,
+    kPortOpen,
+    kPortData,
+    kPortCredit,
+    kPortReset
   };
   Kind kind = kHello;
   uint32_t rank = 0, value = 0;
@@ -76,12 +86,16 @@ struct Meeting {
   std::string key;
   uint16_t port = 0;
   std::vector<std::string> addresses;  // numeric, to be tried in this order
+  // Instead, the hosts listen for a command outside the cluster: see model/tunnel/link.h.
+  bool hosts_listen = false;
 };
 // As the value of a variable, which only the step's user may read.
 std::string to_text(const Meeting& meeting);
 std::optional<Meeting> parse_meeting(const std::string& text);
 // A host gives up after the command's address has refused for this long, and never sooner.
 inline constexpr int64_t kRefusedMs = 5000;
+// And after a command outside the cluster has had no connection for this long.
+inline constexpr int64_t kOutsidePatienceMs = int64_t{10} * 60 * 1000;
 inline constexpr char kStepLink[] = "XCE_STEP_LINK";        // of a step
 inline constexpr char kHoldLink[] = "XCE_ALLOCATION_LINK";  // of an allocation
 

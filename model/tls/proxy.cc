@@ -140,9 +140,10 @@ absl::StatusOr<CertIdentity> holder_of(const std::vector<X509*>& chain, size_t d
   }
   if (depth > 1)
     return InvalidArgumentError("the user certificate was not signed by a controller or worker");
-  if (owner.role == Role::kController || owner.role == Role::kWorker)
+  if (owner.role == Role::kController || owner.role == Role::kWorker ||
+      owner.role == Role::kApiserver)
     return user_of(chain[0], owner);
-  return InvalidArgumentError("only controllers and workers may authenticate users");
+  return InvalidArgumentError("only controllers, workers and API servers may authenticate users");
 }
 
 }  // namespace

@@ -3,7 +3,7 @@
 //
 // The signer of a proxy certificate chooses its contents freely. Its meaning therefore depends only
 // on its position below the certificate that the authority has issued:
-//   controller or worker -> user
+//   controller, worker or API server -> user
 //   scheduler -> credential -> host [-> user]
 // The last common name of a user is NAME/UID/GID, and that of a credential is HOST/INSTANCE_KEY.
 // A host's certificate contributes only its public key. No other chain proves anything.

@@ -28,6 +28,7 @@
 #include "model/tls/pem.h"
 #include "model/tls/proxy.h"
 #include "model/tls/voucher.h"
+#include "model/tunnel/stream.h"
 
 namespace xce::net {
 namespace {
@@ -84,7 +85,22 @@ std::vector<X509*> with_stack(std::vector<X509*> chain, const STACK_OF(X509) * s
   return chain;
 }
 
-bool is_vouched(const TlsFiles& files) { return starts_with(files.cert, kVouchers); }
+std::string tunnel_folder_of(const TlsFiles& files) {
+  return starts_with(files.cert, tunnel::kPrefix) ? files.cert.substr(sizeof tunnel::kPrefix - 1)
+                                                  : "";
+}
+
+bool is_vouched(const TlsFiles& files) {
+  return starts_with(files.cert, kVouchers) || starts_with(files.cert, tunnel::kPrefix);
+}
+
+absl::StatusOr<Vouched> get_vouched(const TlsFiles& files, const std::string& open_key) {
+  const std::string folder = tunnel_folder_of(files);
+  if (folder.empty()) return ask_vouchers(files.cert.substr(sizeof kVouchers - 1), open_key);
+  const absl::StatusOr<std::string> chain = tunnel::certify(folder, open_key);
+  if (!chain.ok()) return chain.status();
+  return Vouched{*chain, /*local=*/true};  // HTTPS protects it
+}
 
 // What a revocation list names a certificate by.
 std::string number_of(const X509_NAME* issuer, const ASN1_INTEGER* serial) {
@@ -285,9 +301,7 @@ absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsFile
   SSL_CTX_set_default_passwd_cb(ctx, [](char*, int, int, void*) { return -1; });
   if (SSL_CTX_load_verify_file(ctx, files.ca.c_str()) != 1)
     return InvalidArgumentError(StrCat("CA file ", files.ca, ": ", certificates_reason(files.ca)));
-  const absl::Status own = is_vouched(files)
-                               ? out->load_vouched(files.cert.substr(sizeof kVouchers - 1))
-                               : out->load_own(files);
+  const absl::Status own = is_vouched(files) ? out->load_vouched(files) : out->load_own(files);
   if (!own.ok()) return own;
   const std::string crl = crl_path(files);
   if (!files.crl.empty() || access(crl.c_str(), F_OK) == 0)
@@ -312,11 +326,11 @@ absl::Status TlsContext::load_own(const TlsFiles& files) {
   return absl::OkStatus();
 }
 
-absl::Status TlsContext::load_vouched(const std::string& vouchers) {
+absl::Status TlsContext::load_vouched(const TlsFiles& files) {
   const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(EVP_EC_gen("P-256"), EVP_PKEY_free);
   const std::string open_key = key == nullptr ? "" : public_pem_of_p256(key.get());
   if (open_key.empty()) return absl::InternalError("cannot make a key: " + openssl_reason());
-  const absl::StatusOr<Vouched> vouched = ask_vouchers(vouchers, open_key);
+  const absl::StatusOr<Vouched> vouched = get_vouched(files, open_key);
   if (!vouched.ok()) return vouched.status();
   const Chain chain = parse_chain(vouched->chain);
   SSL_CTX* ctx = ctx_of(ctx_);
@@ -382,7 +396,8 @@ struct TlsCredentials::Shared {
   int64_t loaded_s = std::time(nullptr);
 
   bool vouch_anew() const {
-    return is_vouched(files) && std::time(nullptr) - loaded_s > kVouchedLifeS / 2;
+    const int life_s = tunnel_folder_of(files).empty() ? kVouchedLifeS : tunnel::kCertificateLifeS;
+    return is_vouched(files) && std::time(nullptr) - loaded_s > life_s / 2;
   }
   void look();
   absl::StatusOr<std::shared_ptr<const TlsContext>> load_anew(bool had_crl) const;
@@ -443,6 +458,8 @@ absl::StatusOr<std::shared_ptr<TlsCredentials>> TlsCredentials::load(
 }
 
 const CertIdentity& TlsCredentials::own() const { return shared_->own; }
+
+std::string TlsCredentials::tunnel_folder() const { return tunnel_folder_of(shared_->files); }
 
 std::shared_ptr<const TlsContext> TlsCredentials::current(std::string* complaint) {
   std::unique_lock<std::mutex> lock(shared_->mutex);

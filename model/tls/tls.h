@@ -33,6 +33,7 @@ namespace xce::net {
 // Paths of PEM files: the certificates that we trust, our own certificate (with the chain below the
 // trusted one) and its key. crl: the authority's list of revoked certificates; empty: ca.crl beside
 // `ca`, if there is one. `cert` may name vouchers instead of a file (voucher.h); `key` is not read then.
+// Likewise it may name a login, whose API server signs (model/tunnel/stream.h).
 struct TlsFiles {
   std::string ca, cert, key, crl;
   bool any() const { return !ca.empty() || !cert.empty() || !key.empty(); }
@@ -83,7 +84,7 @@ class TlsContext {
   friend class TlsSession;
   TlsContext();
   absl::Status load_own(const TlsFiles& files);
-  absl::Status load_vouched(const std::string& vouchers);
+  absl::Status load_vouched(const TlsFiles& files);
   absl::Status load_crl(const std::string& path);
   void* ctx_ = nullptr;  // SSL_CTX
   std::string key_;      // of_key's
@@ -114,6 +115,8 @@ class TlsCredentials {
   void set_time_s(int64_t time_s);
   // Of the first reading.
   const CertIdentity& own() const;
+  // The folder of the login through whose tunnel the controllers are reached; "": none.
+  std::string tunnel_folder() const;
 
  private:
   struct Shared;

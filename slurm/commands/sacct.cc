@@ -149,8 +149,8 @@ int read_question(const Given& given, Question* question) {
   choice.users = users_of(given);
   for (const UserName& user : choice.users)
     if (!user.is_valid()) return complain("Invalid user id: " + user.text());
-  const bool own = ::getuid() != 0 && !given.has("allusers") && question->refs.empty();
-  if (choice.users.empty() && own) choice.users = {UserName::with_uid(::getuid())};
+  const bool own = UserName::caller().text() != "root" && !given.has("allusers") && question->refs.empty();
+  if (choice.users.empty() && own) choice.users = {UserName::caller()};
   choice.names = cli::split_commas(given.text("name"));
   choice.accounts = cli::split_commas(given.text("accounts"));
   choice.queues = cli::split_commas(given.text("partition"));

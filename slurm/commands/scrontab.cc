@@ -13,7 +13,6 @@
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
 #include "common/base/unique_fd.h"
-#include "common/base/user_database.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
@@ -118,7 +117,8 @@ absl::StatusOr<JobSpec> cron_job(cli::Session& session, const CronEntry& entry,
     if (given.has(option))
       return absl::InvalidArgumentError(absl::StrCat("--", option, " cannot be used in a crontab"));
   ASSIGN_OR_RETURN(Surroundings around, surroundings());
-  if (const auto user = unix_user_with_id(::getuid()).entry) around.dir = user->home;
+  for (const std::string& entry : around.login)
+    if (entry.rfind("HOME=", 0) == 0) around.dir = entry.substr(entry.find('=') + 1);
   around.environment = around.login;
   around.environment.insert(around.environment.end(), entry.variables.begin(),
                             entry.variables.end());

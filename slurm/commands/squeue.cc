@@ -204,8 +204,9 @@ absl::Status join_under_array_ids(cli::Session& session, const Question& questio
 absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& question,
                                       const Facts& facts) {
   std::map<JobId, Job> found;  // a job may end between two questions
+  const UserNames own = question.of_others ? UserNames{UserName::caller()} : UserNames();
   const auto take = [&](const Job& job) {
-    if (question.of_others && !question.steps && job.spec.uid == ::getuid()) return;
+    if (!own.empty() && !question.steps && own[0].is(job.spec.user, job.spec.uid)) return;
     if (question.choice.takes(job)) found[job.id] = job;
   };
   JobFilter filter = question.choice.filter();

@@ -36,7 +36,7 @@ absl::StatusOr<json::Document> new_document(cli::Session& session, const Given& 
   json::Document document;
   document.version = requested_version(given).value_or(json::version_of(release));
   document.release = json::release_for(document.version, release);
-  document.user = UserName::with_uid(::getuid()).text();
+  document.user = UserName::caller().text();
   document.group = group_name(::getgid());
   ASSIGN_OR_RETURN(document.now_ms, session.now_ms());
   return document;

@@ -328,7 +328,7 @@ UserNames users_of(const Given& given) {
   bool means_caller = false;
   for (const auto& [option, text] : given.options())
     if (option == "me" || option == "user" || option == "users") means_caller = option == "me";
-  if (means_caller) return {UserName::with_uid(::getuid())};
+  if (means_caller) return {UserName::caller()};
   return typed_users(
       absl::StrCat(given.text("user"), ",", given.text("users"), ",", given.text("uid")));
 }

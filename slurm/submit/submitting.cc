@@ -37,6 +37,7 @@
 #include "model/types/cluster_name.h"
 #include "model/types/host_names.h"
 #include "model/types/job_queues.h"
+#include "model/tunnel/login.h"
 #include "slurm/cluster_name.h"
 #include "slurm/command.h"
 #include "slurm/display/show.h"
@@ -148,7 +149,10 @@ absl::StatusOr<Surroundings> surroundings() {
   around.limits = std::move(own.limits);
   char text[PATH_MAX] = "";
   if (::gethostname(text, sizeof text - 1) == 0) around.host = text;
-  if (const auto me = unix_user_with_id(::getuid()).entry) {
+  if (const auto account = tunnel::cluster_account()) {
+    around.user = account->name;
+    around.login = {"HOME=" + account->home};
+  } else if (const auto me = unix_user_with_id(::getuid()).entry) {
     around.user = me->name;
     around.login = {"HOME=" + me->home, "USER=" + me->name, "LOGNAME=" + me->name,
                     "SHELL=" + me->shell};

@@ -18,7 +18,9 @@
 #include "model/codes/coded_status.h"
 #include "model/codes/mistakes.h"
 #include "model/text/variable_list.h"
+#include "model/tunnel/login.h"
 #include "submission/inheritance/default_variables.h"
+#include "submission/inheritance/local_variables.h"
 
 extern char** environ;  // POSIX
 
@@ -51,7 +53,13 @@ absl::StatusOr<Inheritance> own_inheritance() {
   // The worker does so too, but cannot tell a default from the same value in an option.
   drop_inherited_defaults(&own.environment);
   own.umask = own_umask();
-  own.limits = own_resource_limits();
+  if (const auto account = tunnel::cluster_account()) {
+    own.directory = account->home;
+    drop_local_variables(&own.environment);
+    own.environment.push_back("HOME=" + account->home);
+  } else {
+    own.limits = own_resource_limits();
+  }
   return own;
 }
 

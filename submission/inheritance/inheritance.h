@@ -18,7 +18,9 @@ struct Inheritance {
   std::string limits;  // see common/base/resource_limits.h
 };
 
-// That of this process. InvalidArgument, with a code, if its directory has been deleted.
+// That of this process. InvalidArgument, with a code, if its directory has been deleted. From
+// outside the cluster (model/tunnel/login.h), the directory is the user's home there, and nothing
+// that describes this machine is included.
 absl::StatusOr<Inheritance> own_inheritance();
 
 // Makes the job's directory absolute. One that begins with '~' is left for the controllers.

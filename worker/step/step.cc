@@ -22,6 +22,7 @@
 #include "model/stream/lines.h"
 #include "model/stream/messages.h"
 #include "model/stream/mpi_watch.h"
+#include "model/stream/ports.h"
 #include "model/stream/stop_kind.h"
 #include "model/stream/stop_mark.h"
 #include "model/stream/turn.h"
@@ -112,6 +113,8 @@ class Step {
   const std::vector<uint32_t>& ranks_;
   std::vector<Task> tasks_;
   std::unique_ptr<Uplink> uplink_;
+  stream::ForwardedPorts ports_{
+      [this](stream::Link::Message message) { uplink_->link().send(std::move(message)); }};
   bool left_ = false;  // by the command
   int64_t kill_at_ms_ = kNever;
   int signal_fd_ = -1;
@@ -272,6 +275,7 @@ void Step::stop_tasks() {
 }
 
 void Step::obey(const Message& message) {
+  if (ports_.take(message)) return;
   switch (message.kind) {
     case Message::kInput: {
       const auto input = std::make_shared<const std::string>(message.bytes);
@@ -401,6 +405,7 @@ int Step::run() {
   std::vector<std::string> messages;
   for (tell_ends(); !over(); tell_ends()) {
     Turn turn;
+    if (!left_ && told_ < tasks_.size()) ports_.join(&turn, !has_room());
     if (uplink_ && !left_) uplink_->join(&turn, &messages);
     turn.add(signal_fd_, POLLIN, [this] { reap(); });
     if (pmix_) turn.add(pmix_->fd(), POLLIN, [this] { listen_to_pmix(); });

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 namespace xce::worker {
 namespace {
@@ -16,6 +17,7 @@ using stream::steady_ms;
 constexpr int64_t kDialAgainMs = 200;
 constexpr int64_t kAnswerMs = 5000;   // for the machine at one address
 constexpr int64_t kGreetMs = 20000;   // for the command there: thousands may greet it at once
+constexpr int64_t kListeningLookMs = 1000;  // at gone()
 constexpr int64_t kFirstContactMs = 60 * 1000;
 
 }  // namespace
@@ -23,9 +25,17 @@ constexpr int64_t kFirstContactMs = 60 * 1000;
 Uplink::Uplink(const stream::Meeting& meeting, uint32_t place, size_t hosts, int64_t patience_ms)
     : context_(net::TlsContext::of_key(meeting.key)),
       place_(place),
-      patience_ms_(patience_ms),
+      patience_ms_(meeting.hosts_listen ? stream::kOutsidePatienceMs : patience_ms),
       away_since_ms_(steady_ms()),
       link_(stream::window_of(hosts)) {
+  if (meeting.hosts_listen) {
+    // A new connection replaces the old one, whose end may not have been noticed yet.
+    listener_.emplace(tunnel::LinkName(meeting.key, place), context_,
+                      [this](std::unique_ptr<stream::Socket> socket) {
+                        socket_ = std::move(socket);
+                        begin();
+                      });
+  }
   addrinfo numeric{}, *found = nullptr;
   numeric.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
   numeric.ai_socktype = SOCK_STREAM;
@@ -74,26 +84,36 @@ void Uplink::close_at_exit() {
   if (socket_ != nullptr) (void)fcntl(socket_->fd(), F_DUPFD_CLOEXEC, 0);
 }
 
-void Uplink::join(stream::Turn* turn, std::vector<std::string>* messages) {
+void Uplink::dial_if_due(stream::Turn* turn) {
   const int64_t now = steady_ms();
   const bool waits = socket_ != nullptr && !begun_ && !(met_ && socket_->reached());
   if (waits && now - dialed_ms_ >= (socket_->reached() ? kGreetMs : kAnswerMs)) lost(ETIMEDOUT);
   if (socket_ == nullptr && now >= dial_at_ms_) dial();
-  if (socket_ == nullptr) return turn->until(dial_at_ms_);
-  if (!begun_) turn->until(now + kAnswerMs);
-  if (begun_ && !socket_->has_output()) socket_->write(link_.take_output());
-  turn->add(socket_->fd(), socket_->events(), [this, messages] { move(messages); });
+  if (!begun_) turn->until(socket_ == nullptr ? dial_at_ms_ : now + kAnswerMs);
+}
+
+void Uplink::join(stream::Turn* turn, std::vector<std::string>* messages) {
+  if (!listener_) dial_if_due(turn);
+  if (socket_ != nullptr) {
+    if (begun_ && !socket_->has_output()) socket_->write(link_.take_output());
+    turn->add(socket_->fd(), socket_->events(), [this, messages] { move(messages); });
+  }
+  if (!listener_) return;
+  listener_->join(turn);  // last, because it replaces the socket
+  if (!begun_) turn->until(steady_ms() + kListeningLookMs);
+}
+
+void Uplink::begin() {
+  begun_ = met_ = true;
+  refused_since_ms_ = INT64_MAX;
+  socket_->write({reinterpret_cast<const char*>(&place_), sizeof place_});
+  link_.connected();
 }
 
 void Uplink::move(std::vector<std::string>* messages) {
   std::string received;
   const int error = socket_->move(&received);
-  if (!begun_ && socket_->established()) {
-    begun_ = met_ = true;
-    refused_since_ms_ = INT64_MAX;
-    socket_->write({reinterpret_cast<const char*>(&place_), sizeof place_});
-    link_.connected();
-  }
+  if (!begun_ && socket_->established()) begin();
   const bool ours = received.empty() || link_.feed(received, messages).ok();
   if (error != 0 || !ours) lost(error != 0 ? error : EPROTO);
 }

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "model/stream/messages.h"
 #include "model/stream/socket.h"
 #include "model/stream/turn.h"
+#include "worker/step/link_listener.h"
 
 namespace xce::worker {
 
@@ -31,13 +33,16 @@ class Uplink {
   // Nothing is left to be sent, or there is no connection.
   bool idle() const { return !begun_ || !(socket_->has_output() || link_.has_output()); }
   // The command does not come back: its address has refused for 5 s, it was not reached within the
-  // first minute, or its machine has been silent for patience_ms since.
+  // first minute, or its machine has been silent for patience_ms since. One outside the cluster
+  // is gone after stream::kOutsidePatienceMs without a connection.
   bool gone(int64_t now_ms) const;
   // Keeps the connection open until this process exits, even after this object is destroyed.
   void close_at_exit();
 
  private:
   void dial();
+  void dial_if_due(stream::Turn* turn);
+  void begin();
   void move(std::vector<std::string>* messages);
   void lost(int error);
 
@@ -53,6 +58,7 @@ class Uplink {
   int64_t away_since_ms_;
   int64_t refused_since_ms_ = INT64_MAX;  // by all that was dialed; INT64_MAX: not now
   stream::Link link_;
+  std::optional<LinkListener> listener_;  // instead of dialing
 };
 
 }  // namespace xce::worker

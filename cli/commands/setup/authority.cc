@@ -187,6 +187,8 @@ class Authority {
           "cannot issue a token: your certificate is not a user certificate with a UID");
     if (root && who.voucher != Role::kNone)
       return error_of("root cannot authenticate from this host; run this on a controller");
+    if (who.voucher == Role::kApiserver)  // or a token could outlive its revocation
+      return error_of("a certificate from 'xce login URL' cannot get tokens");
     if (who.voucher == Role::kWorker && !people_.login_hosts.contains(who.voucher_name))
       return error_of(absl::StrCat(
           who.voucher_name, " is not in the cluster's login_hosts; run this on a login host"));

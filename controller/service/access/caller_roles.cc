@@ -14,7 +14,7 @@ bool may_have_role(const ServiceOptions& options, const Request& request) {
   if (who.role != Role::kUser || request.without_roles || state::is_exempt(who)) return false;
   if (who.voucher == Role::kNone) return true;
   return who.uid != kNobodyId &&
-         (who.voucher == Role::kController || options.login_hosts.contains(who.name));
+         (who.voucher != Role::kWorker || options.login_hosts.contains(who.name));
 }
 
 }  // namespace

@@ -100,7 +100,7 @@ CodedText doubt_voucher(const Identity& who, const HostNames& login_hosts,
                         const state::State& state) {
   if (who.voucher == Role::kNone) return {};
   if (who.uid == kNobodyId) return code::kRootNeedsCertificate();
-  if (who.voucher == Role::kController || login_hosts.contains(who.name) ||
+  if (who.voucher != Role::kWorker || login_hosts.contains(who.name) ||
       state.runs_on(who.name, who.user, who.uid))
     return {};
   return code::kHostAccessReadOnly(who.name, who.user);
