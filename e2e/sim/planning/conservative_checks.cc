@@ -64,7 +64,7 @@ class PlanCheck {
   // False: a rule exempts the job.
   bool check(const Waiter& job, JobId id, const Places& own) {
     const auto is_firm = [id](const SetAside& place) { return place.job == id && place.is_firm; };
-    if (job.usable_hosts.none() || now_.exempts(Exemption::kWaitsForLimit, is_skipped(job)) ||
+    if (job.usable_hosts.none() || (own.empty() && is_skipped(job)) ||
         now_.exempts(Exemption::kRoomIsMade, absl::c_any_of(places_, is_firm))) {
       return false;
     }
@@ -76,7 +76,8 @@ class PlanCheck {
       const bool had_room = keeps_place(job, own, now_.world);
       findings_.push_back({had_room ? "delays the conservative plan" : "a place has no room", who});
     }
-    if (now_.exempts(Exemption::kKeptLimit, may_wait_for_others(job))) return false;
+    if (is_skipped(job) || now_.exempts(Exemption::kKeptLimit, may_wait_for_others(job)))
+      return false;
     if (has_place_before(start_ms, job, id, own)) {
       findings_.push_back({"a place of the conservative plan is late", who});
     }
@@ -89,6 +90,7 @@ class PlanCheck {
     return named != nullptr && !is_in_force(*named, start_ms, start_ms + 1);
   }
 
+  // See check_promises() for a job that outwaits its limit.
   bool is_skipped(const Waiter& job) const {
     const World idle = now_.world.without_tenants().without_reservations();
     const auto is_covered = [&](const Placement& hosts) {

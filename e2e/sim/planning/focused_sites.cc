@@ -1,7 +1,6 @@
 #include "e2e/sim/planning/focused_sites.h"
 
 #include <initializer_list>
-#include <memory>
 #include <string>
 #include <utility>
 
@@ -267,7 +266,6 @@ class FocusedSiteMaker : Dice {
       give_grace_period(&spec);
     }
     choose_order();
-    site_.order.preempt_for_limits = true;
     site_.is_predictable = true;
     return std::move(site_);
   }
@@ -390,6 +388,70 @@ class FocusedSiteMaker : Dice {
     return std::move(site_);
   }
 
+  // Preemptible jobs hold the licenses.
+  Site with_preemption_for_licenses() {
+    add_hosts(pick({1, 2}));
+    add_preemptible_queue();
+    Policy& policy = site_.policies.emplace_back();
+    policy.kind = PolicyKind::kLicense;
+    policy.license = {"solver", pick({2, 3})};
+    for (int64_t tick = 0; tick < 8; ++tick) {
+      JobSpec& spec = add_job(tick, pick({50, 120, 300}));
+      if (tick < 3) spec.queue = "low";
+      spec.cpus = pick({1, 1, 2, 4});
+      JobOptions options;
+      if (!one_in(4)) options.licenses = {{"solver", pick({1, 1, 2})}};
+      spec.options = std::move(options);
+      give_grace_period(&spec);
+    }
+    choose_order();
+    site_.is_predictable = true;
+    return std::move(site_);
+  }
+
+  // A wide job waits, while later jobs fill the gap before it and the limit of its account. The
+  // first job may have no time limit.
+  Site with_a_gap() {
+    add_hosts(pick({2, 3}));
+    for (HostAttrs& host : site_.hosts) host.cpus = 4;
+    site_.queues.emplace_back().name = "mid";
+    add_account("a").max_running = pick({0, 2, 2});
+    add_account("b");
+    for (int64_t tick = 0; tick < 7; ++tick) {
+      JobSpec& spec = add_job(tick, tick == 0 ? pick({0, 200, 300}) : pick({50, 120, 600}));
+      spec.account = tick < 2 || one_in(2) ? "a" : "b";
+      spec.nodes = tick == 1 ? site_.hosts.size() : 1;
+      spec.cpus = tick == 1 ? 4 : pick({1, 2, 4});
+      JobOptions options;
+      if (spec.time_limit_s > 120 && one_in(2)) options.min_time_s = pick({60, 120});
+      spec.options = std::move(options);
+    }
+    choose_order();
+    return std::move(site_);
+  }
+
+  // Only victims with a short grace period let a job end before a reservation.
+  Site with_grace_before_a_reservation() {
+    add_hosts(pick({1, 2}));
+    for (HostAttrs& host : site_.hosts) host.cpus = 4;
+    add_preemptible_queue();
+    site_.queues.back().min_run_s = pick({0, 0, 30});
+    Reservation& reservation = site_.reservations.emplace_back();
+    reservation.name = "exam";
+    reservation.all_hosts = true;
+    reservation.users = {"bob"};
+    reservation.start_ms = kBeginningMs + 20 * kTickMs;
+    reservation.end_ms = reservation.start_ms + 10 * kTickMs;
+    for (int64_t tick = 0; tick < 6; ++tick) {
+      JobSpec& spec = add_job(tick, tick < 4 ? 140 : pick({120, 130, 140, 150}));
+      spec.queue = tick < 4 ? "low" : "mid";
+      spec.cpus = 2;
+      if (tick < 4) give_grace_period(&spec);
+    }
+    choose_order();
+    return std::move(site_);
+  }
+
  private:
   uint32_t pick(std::initializer_list<uint32_t> values) { return Dice::pick(values); }
 
@@ -432,9 +494,8 @@ class FocusedSiteMaker : Dice {
     job.submit_ms = kBeginningMs + tick * kTickMs;
     job.run_ms = limit_s == 0 ? 30 * kTickMs : 0;
     JobSpec& spec = job.spec;
-    spec.body = std::make_shared<const JobBody>(JobBody{"", {"/bin/true"}, {}});
     spec.user = "ann";
-    spec.uid = spec.gid = 1001;
+    complete_submission(&spec);
     spec.queue = site_.queues[below(site_.queues.size())].name;
     spec.time_limit_s = limit_s;
     return spec;
@@ -450,7 +511,6 @@ class FocusedSiteMaker : Dice {
 
   void choose_order() {
     site_.order.backfill = static_cast<SiteOrder::Backfill>(pick({0, 1, 2, 2, 3}));
-    site_.order.preempt_least_harm = one_in(2);
     site_.interrupts_sweeps = one_in(2);
     if (one_in(4)) tighten_bounds(&site_);
   }
@@ -530,6 +590,9 @@ std::vector<Site> sites_of(uint64_t seed) {
   if (seed % 8 == 6) sites.push_back(FocusedSiteMaker(seed).with_a_reservation());
   if (seed % 16 == 15) sites.push_back(FocusedSiteMaker(seed).with_a_scavenger());
   if (seed % 8 == 2) sites.push_back(FocusedSiteMaker(seed).with_three_types_of_gpu());
+  if (seed % 8 == 5) sites.push_back(FocusedSiteMaker(seed).with_preemption_for_licenses());
+  if (seed % 8 == 1) sites.push_back(FocusedSiteMaker(seed).with_a_gap());
+  if (seed % 8 == 7) sites.push_back(FocusedSiteMaker(seed).with_grace_before_a_reservation());
   return sites;
 }
 

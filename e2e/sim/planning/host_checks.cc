@@ -82,6 +82,12 @@ void check_allocation(const Situation& now, const Tenant& started, Findings* fin
   if (started.queue->exclusive && !has_whole_hosts) {
     findings->push_back({"shares a host in an exclusive queue", absl::StrCat("job ", started.id)});
   }
+  const int64_t least_ms = int64_t{started.spec().options->min_time_s} * 1000;
+  if (started.shortened_ms != 0 &&
+      (least_ms == 0 || started.shortened_ms < least_ms ||
+       started.shortened_ms > Request{started.job, started.queue}.limit_ms())) {
+    findings->push_back({"gets a wrong time limit", absl::StrCat("job ", started.id)});
+  }
   for (const Gres& total : started.spec().options->total_gpus) {
     if (gpus < total.count || (gpus > total.count && !started.queue->exclusive)) {
       findings->push_back({"wrong total of GPUs", absl::StrCat("job ", started.id)});

@@ -20,9 +20,10 @@ class Mixer : Dice {
     if (one_in(4)) add_failures();
     if (one_in(8) && site_.time_changes.empty()) give_whole_hosts();
     vary_policies();
-    const bool varies_shapes = one_in(3);
+    const bool varies_shapes = one_in(3), has_minimum_times = one_in(4);
     for (SiteJob& job : site_.jobs) {
       if (varies_shapes && one_in(3)) vary_shape(&job.spec);
+      if (has_minimum_times && one_in(3)) give_minimum_time(&job.spec);
       job.spec.requeue = !site_.host_changes.empty() && !job.spec.options->never_again;
     }
     return std::move(site_);
@@ -119,7 +120,6 @@ class Mixer : Dice {
 
   void vary_policies() {
     site_.order.half_life_ms = 12 * kTickMs;
-    site_.order.preempt_least_harm = one_in(4);
     for (Policy& policy : site_.policies) {
       if (policy.kind == PolicyKind::kAssociation) policy.association.shares = between(1, 3);
       if (policy.kind != PolicyKind::kPool || policy.pool->price_micros != 0) continue;
@@ -127,6 +127,12 @@ class Mixer : Dice {
       pool.price_micros = 10;
       policy.pool = std::move(pool);
     }
+  }
+
+  void give_minimum_time(JobSpec* spec) {
+    JobOptions options = spec->options;
+    if (spec->time_limit_s > 60 && options.queues.empty()) options.min_time_s = 60;
+    spec->options = std::move(options);
   }
 
   void vary_shape(JobSpec* spec) {

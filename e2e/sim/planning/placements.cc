@@ -289,8 +289,9 @@ std::vector<Job> parts_alone(const Job& job) {
 
 Request request_of_part(const World& world, const Request& whole, const Job& part) {
   const bool has_own = !whole.spec().options->parts.empty() && !part.spec.queue.empty();
-  return {&part, whole.queue, whole.id, has_own ? &world.queues->at(part.spec.queue) : nullptr,
-          whole.job};
+  return {&part,     whole.queue,
+          whole.id,  has_own ? &world.queues->at(part.spec.queue) : nullptr,
+          whole.job, whole.shortened_ms};
 }
 
 Machine machine_of(const HostAttrs& host, const std::string& rack) {
@@ -308,6 +309,7 @@ Machine machine_of(const HostAttrs& host, const std::string& rack) {
 }
 
 int64_t Request::limit_ms() const {
+  if (shortened_ms != 0) return shortened_ms;
   int64_t limit_s = spec().time_limit_s;
   if (limit_s == 0 && job->state == JobState::kPending &&
       (!spec().options->queues.empty() ||

@@ -39,6 +39,7 @@ struct Request {
   JobId id = 0;
   const Queue* queue_of_hosts = nullptr;  // of a part that names a queue
   const Job* whole = nullptr;             // of a part
+  int64_t shortened_ms = 0;               // a time limit that --time-min allows; 0: the job's own
 
   const JobSpec& spec() const { return job->spec; }
   // The time limit, and that with the grace period. kNoTime: there is none.
@@ -55,6 +56,7 @@ struct Tenant : Request {
   int64_t end_ms = kNoTime;            // at the latest
   bool is_leaving = false;             // it has been preempted
   bool is_late_for_scheduler = false;  // which was started after the job's time limit
+  int64_t gone_ms = 0;                 // when a leaving job will have ended; 0: unknown
 };
 
 // The cluster at some time.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -23,8 +24,6 @@ using Victims = std::vector<const Tenant*>;
 
 using Fits = std::function<bool(const Victims&)>;
 
-constexpr int64_t kLongestMinRunMs = 60'000;
-
 World without(const World& world, const Victims& victims) {
   World left = world.without_tenants();
   std::set<JobId> gone;
@@ -34,13 +33,27 @@ World without(const World& world, const Victims& victims) {
   return left;
 }
 
-// With `preempt_for_limits`, the jobs that have left no longer count against limits either.
-bool has_room(const Situation& now, const World& left, const Waiter& job) {
-  return absl::c_any_of(placements(left, job, kLongestGraceMs), [&](const Placement& placement) {
-    return now.rules
-        .broken_limit(now.site.order.preempt_for_limits ? left : now.world, job, placement, 10)
-        .empty();
-  });
+// How long it takes until the victims, and the jobs that leave anyway, have ended.
+int64_t delay_ms_of(const World& world, const Victims& victims) {
+  int64_t delay_ms = 0;
+  for (const Tenant* const victim : victims) delay_ms = std::max(delay_ms, victim->grace_ms());
+  for (const Tenant& other : world.tenants) {
+    if (other.is_leaving) delay_ms = std::max(delay_ms, other.grace_ms());
+  }
+  return delay_ms;
+}
+
+// Whether the job can start in `rest`, which is `world` without some jobs, after this delay.
+bool has_room_in(const Situation& now, const World& world, const World& rest, const Waiter& job,
+                 int64_t delay_ms) {
+  return has_licenses(rest, job) &&
+         absl::c_any_of(placements(rest, job, delay_ms), [&](const Placement& hosts) {
+           return now.rules.covers_after(world, rest, job, hosts);
+         });
+}
+
+bool has_room(const Situation& now, const World& world, const Victims& victims, const Waiter& job) {
+  return has_room_in(now, world, without(world, victims), job, delay_ms_of(world, victims));
 }
 
 Victims candidates_of(const Situation& now, const Waiter& job, const Association* claim) {
@@ -85,12 +98,12 @@ struct BorrowerSearch {
   }
 };
 
-bool can_make_room(const Situation& now, const World& world, const Waiter& job,
-                   const Victims& candidates, std::optional<uint64_t> size_ppm = std::nullopt) {
-  constexpr int64_t kDelayMs = kLongestGraceMs + kLongestMinRunMs;
+// The job starts `delay_ms` from now, whichever of the candidates it preempts.
+bool can_make_room_within(const Situation& now, const World& world, const Waiter& job,
+                          const Victims& candidates, int64_t delay_ms, uint64_t size_ppm) {
   Victims unprotected, borrowers;
   HostSet useful;
-  for (const Placement& placement : placements(without(world, candidates), job, kDelayMs))
+  for (const Placement& placement : placements(without(world, candidates), job, delay_ms))
     useful |= hosts_blocked_by(world, job.spec(), placement);
   if (useful.none()) return false;
   for (const Tenant* const other : candidates) {
@@ -104,14 +117,26 @@ bool can_make_room(const Situation& now, const World& world, const Waiter& job,
     return [&, avoided](const Victims& victims) {
       World rest = without(left, victims);
       rest.avoided = avoided;
-      return absl::c_any_of(placements(rest, job, kDelayMs), [&](const Placement& hosts) {
-        return now.rules.covers(world, job, hosts);
-      });
+      return has_room_in(now, world, rest, job, delay_ms);
     };
   };
-  const BorrowerSearch search{now, job, fits_without(world.avoided), fits_without({}),
-                              size_ppm ? *size_ppm : now.most_size_ppm(job)};
+  const BorrowerSearch search{now, job, fits_without(world.avoided), fits_without({}), size_ppm};
   return search.succeeds({}, std::move(borrowers));
+}
+
+// Whether some of the candidates give the job room, if it preempts them in `wait_ms`.
+bool can_make_room(const Situation& now, const World& world, const Waiter& job,
+                   const Victims& candidates, int64_t wait_ms = 0,
+                   std::optional<uint64_t> size_ppm = std::nullopt) {
+  std::set<int64_t> delays_ms = {delay_ms_of(world, {})};
+  for (const Tenant* const other : candidates) delays_ms.insert(delay_ms_of(world, {other}));
+  if (!size_ppm) size_ppm = now.most_size_ppm(job);
+  return absl::c_any_of(delays_ms, [&](int64_t delay_ms) {
+    Victims in_time;
+    absl::c_copy_if(candidates, std::back_inserter(in_time),
+                    [delay_ms](const Tenant* other) { return other->grace_ms() <= delay_ms; });
+    return can_make_room_within(now, world, job, in_time, wait_ms + delay_ms, *size_ppm);
+  });
 }
 
 Victims preemptible_at(const Situation& now, const Victims& candidates, int64_t time_ms) {
@@ -126,7 +151,8 @@ int64_t room_time_ms(const Situation& now, const Waiter& job, const Victims& can
   for (const Tenant* const other : candidates)
     times.insert(std::max(now.world.time_ms, now.rules.preemptible_ms(*other)));
   for (const int64_t time_ms : times)
-    if (can_make_room(now, now.world, job, preemptible_at(now, candidates, time_ms)))
+    if (can_make_room(now, now.world, job, preemptible_at(now, candidates, time_ms),
+                      time_ms - now.world.time_ms))
       return time_ms;
   return kNoTime;
 }
@@ -148,20 +174,16 @@ Victims lower_than(const Situation& now, const Waiter& job, const Victims& victi
 // Returns what is wrong with the victims if the job preempts in this queue, or null.
 const char* fault_of_victims(const Situation& now, const Waiter& job, const Victims& victims,
                              const Claimants& claimants) {
-  const std::optional<OwedRoom> room =
-      &job == now.line.data() && job.is_limited && claimants.empty()
-          ? OwedRoom{now.world}  // it preempts for a limit
-          : room_owed_to(now, job, claimants);
+  const std::optional<OwedRoom> room = room_owed_to(now, job, claimants);
   if (!room) return nullptr;
   for (const Tenant* const spared : victims)
-    if (has_room(now, without(room->world, without_one(victims, spared)), job))
-      return "needless victim";
+    if (has_room(now, room->world, without_one(victims, spared), job)) return "needless victim";
   const Victims lower = lower_than(now, job, victims);
   if (lower.empty() ||
       now.exempts(Exemption::kCostOfVictims,
                   now.has_pool || !now.site.weights.empty() || now.rules.has_guarantee(job)))
     return nullptr;
-  return has_room(now, without(room->world, lower), job) ? "a lower queue has victims" : nullptr;
+  return has_room(now, room->world, lower, job) ? "a lower queue has victims" : nullptr;
 }
 
 // Whether the room without further victims can hold tasks of the job such that no other task of it
@@ -182,7 +204,7 @@ class TaskSearch {
     if (tasks == job_.job->tasks || !has_licenses(world, job_) ||
         now_.exempts(Exemption::kGuarantee,
                      now_.rules.claim_of(now_.world, job_, sum_ppm) != claim_) ||
-        !can_make_room(now_, world, job_, candidates_, sum_ppm)) {
+        !can_make_room(now_, world, job_, candidates_, 0, sum_ppm)) {
       return true;
     }
     return absl::c_any_of(placements(without(world, {}), job_), [&](const Placement& hosts) {
@@ -323,12 +345,13 @@ void PreemptionChecks::on_start(const Situation& now, const Tenant& started) {
 
 void PreemptionChecks::check_delivery(const Situation& now, const Waiter& job) {
   const Victims candidates = candidates_of(now, job, now.claim_to_preempt(job));
-  const int64_t due_ms = plus(room_time_ms(now, job, candidates), kLongestGraceMs);
+  const int64_t room_ms = room_time_ms(now, job, candidates);
+  const int64_t due_ms = plus(room_ms, delay_ms_of(now.world, candidates));
   // Which jobs a guarantee protects changes with the other jobs of their accounts.
   const bool may_change = absl::c_any_of(
       now.world.tenants, [&](const Tenant& other) { return now.rules.has_guarantee(other); });
-  const bool goes_on = owed_job_ == job.id && due_ms != kNoTime &&
-                       (!may_change || due_ms == now.world.time_ms + kLongestGraceMs);
+  const bool goes_on =
+      owed_job_ == job.id && due_ms != kNoTime && (!may_change || room_ms == now.world.time_ms);
   owed_ms_ = goes_on ? std::min(owed_ms_, due_ms) : due_ms;
   owed_job_ = job.id;
   if (now.world.time_ms < owed_ms_) return;
@@ -343,7 +366,7 @@ void PreemptionChecks::check_delivery(const Situation& now, const Waiter& job) {
 
 // On the hosts that no other job can keep, the job has started or has preempted.
 void PreemptionChecks::check_owed_room(const Situation& now, const Waiter& job) {
-  if (!has_licenses(now.world, job) || !(now.has_leaving_jobs() || now.might_preempt(job))) return;
+  if (!now.has_leaving_jobs() && !now.might_preempt(job)) return;
   std::optional<OwedRoom> room = room_owed_to(now, job, with_room_);
   if (!room) return;
   // It may be waiting for the jobs that leave.
@@ -353,8 +376,8 @@ void PreemptionChecks::check_owed_room(const Situation& now, const Waiter& job) 
   const Victims ready =
       preemptible_at(now, candidates_of(now, job, room->claim), now.world.time_ms);
   if (!can_make_room(now, room->world, job, ready)) return;
-  if (now.exempts(Exemption::kRoomIsMade, room->world.avoided.any() && now.has_leaving_jobs() &&
-                                              has_room(now, without(now.world, {}), job)))
+  if (now.exempts(Exemption::kRoomIsMade,
+                  now.has_leaving_jobs() && has_room(now, now.world, {}, job)))
     return;
   findings_.push_back({room->claim != nullptr ? "guarantee not delivered at once"
                        : room->is_first       ? "does not preempt at once"
@@ -369,9 +392,6 @@ void PreemptionChecks::check_tasks(const Situation& now, const Waiter& job) {
 }
 
 void PreemptionChecks::on_settled(const Situation& now) {
-  if (now.site.order.preempt_for_limits && !now.line.empty() && !now.has_leaving_jobs() &&
-      has_room(now, without(now.world, candidates_of(now, now.line[0], nullptr)), now.line[0]))
-    findings_.push_back({"does not preempt for a limit", absl::StrCat("job ", now.line[0].id)});
   if (!now.has_leaving_jobs()) {
     with_room_.clear();
     for (const JobId id : std::exchange(preemptors_, {})) {
@@ -385,9 +405,13 @@ void PreemptionChecks::on_settled(const Situation& now) {
   for (const Waiter& job : now.line)
     if (!now.exempts(Exemption::kNotExamined, !job.is_examined)) check_owed_room(now, job);
   int64_t horizon_ms = 0;
-  const Waiter* const first = now.first_for_hosts(&horizon_ms);
+  const Waiter* first = now.first_for_hosts(&horizon_ms);
+  if (!now.line.empty() && now.line[0].is_limited && !now.may_be_kept_from(now.line[0])) {
+    first = now.line.data();  // it may preempt for its limit
+    horizon_ms = kNoTime;
+  }
   const bool is_owed =
-      first != nullptr && horizon_ms == kNoTime && has_licenses(now.world, *first) &&
+      first != nullptr && horizon_ms == kNoTime &&
       absl::c_all_of(preemptors_, [&](JobId id) { return now.state.job(id) == first->job; });
   if (!is_owed || (now.has_leaving_jobs() && preemptors_.empty())) {
     owed_job_ = 0;

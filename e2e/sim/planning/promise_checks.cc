@@ -16,9 +16,10 @@ namespace xce::planning {
 namespace {
 
 using IsVictim = std::function<bool(const Tenant&)>;
-using Accepts = std::function<bool(const World&, const Placement&)>;
+// Gets the cluster at some time, the same without the victims, and the hosts.
+using Accepts = std::function<bool(const World& later, const World& left, const Placement&)>;
 
-// The first time at which the job has licenses and accepted hosts, if it preempts these jobs.
+// The first time at which the job has accepted hosts, if it preempts these jobs.
 // It starts only after their grace periods, which must not push it into a reservation.
 int64_t earliest_room_ms(const Situation& now, const World& world, const Waiter& job,
                          const IsVictim& is_victim, const Accepts& accepts) {
@@ -34,14 +35,13 @@ int64_t earliest_room_ms(const Situation& now, const World& world, const Waiter&
   }
   for (const int64_t time_ms : times) {
     const World later = world.at(time_ms);
-    if (!has_licenses(later, job)) continue;
-    const auto is_accepted = [&](const Placement& hosts) { return accepts(later, hosts); };
     for (const int64_t delay_ms : delays_ms) {
       World left = later.without_tenants();
       for (const Tenant& other : later.tenants)
         if (const auto due = preemptible_ms.find(other.id);
             due == preemptible_ms.end() || due->second > time_ms || other.grace_ms() > delay_ms)
           left.tenants.push_back(other);
+      const auto is_accepted = [&](const Placement& hosts) { return accepts(later, left, hosts); };
       if (absl::c_any_of(placements(left, job, delay_ms), is_accepted)) return time_ms;
     }
   }
@@ -56,10 +56,19 @@ int64_t promised_ms(const Situation& now, const Waiter& job, const OwedRoom& roo
     return counts_on_victims && !other.is_leaving && !now.rules.has_guarantee(other) &&
            now.rules.may_preempt(job, room.claim, other);
   };
-  return earliest_room_ms(now, room.world, job, is_victim,
-                          [&](const World&, const Placement& hosts) {
-                            return now.rules.covers(now.world, job, hosts);
-                          });
+  const auto is_covered = [&](const World& later, const World&, const Placement& hosts) {
+    return has_licenses(later, job) &&
+           now.rules.covers_after(now.world, job.is_limited ? later : now.world, job, hosts);
+  };
+  const int64_t time_ms = earliest_room_ms(now, room.world, job, is_victim, is_covered);
+  if (!job.is_limited) return time_ms;
+  // It has a promise only if the limit is free by the earliest time at which it could have hosts.
+  const auto may_be_victim = [&](const Tenant& other) { return now.might_preempt(job, other); };
+  const auto has_any = [&](const World&, const World& left, const Placement&) {
+    return has_licenses(left, job);
+  };
+  return time_ms == earliest_room_ms(now, now.world, job, may_be_victim, has_any) ? time_ms
+                                                                                  : kNoTime;
 }
 
 // Whether its limits cover hosts that it could get at once if they were idle.
@@ -67,7 +76,8 @@ bool has_unreserved_hosts(const Situation& now, const Waiter& job) {
   if (job.reserved_until_ms != now.world.time_ms) return false;
   return (!job.may_be_limited && !now.has_pool) ||
          absl::c_any_of(placements(now.world.without_tenants(), job), [&](const Placement& hosts) {
-           return now.rules.covers(now.world, job, hosts);
+           return now.rules.covers(job.is_limited ? now.world.without_tenants() : now.world, job,
+                                   hosts);
          });
 }
 
@@ -75,10 +85,13 @@ bool has_unreserved_hosts(const Situation& now, const Waiter& job) {
 const char* broken_promise(const Situation& now, const Waiter& job, const OwedRoom& room,
                            const Tenant& started) {
   const int64_t before_ms = promised_ms(now, job, room);
-  if (now.exempts(Exemption::kNoTimeLimit, before_ms == kNoTime)) return nullptr;
+  if (before_ms == kNoTime) {
+    now.exempts(Exemption::kNoTimeLimit, !job.is_limited);
+    return nullptr;
+  }
   World after = now.world;
   for (Tenant& other : after.tenants)
-    if (other.is_leaving) other.end_ms = after.time_ms;
+    if (other.is_leaving) other.end_ms = other.gone_ms;
   after.tenants.push_back(started);
   const Association* const claim = now.rules.has_guarantee(job)
                                        ? now.rules.claim_of(now.world, job, now.least_size_ppm(job))
@@ -86,12 +99,13 @@ const char* broken_promise(const Situation& now, const Waiter& job, const OwedRo
   const auto is_victim = [&](const Tenant& other) {
     return now.rules.may_preempt(job, claim, other);
   };
-  const auto is_covered = [&](const World& later, const Placement& hosts) {
-    return now.site.order.preempt_for_limits ||
-           now.rules.broken_limit(later, job, hosts, 10).empty();
+  const auto is_covered = [&](const World&, const World& left, const Placement& hosts) {
+    return has_licenses(left, job) && now.rules.broken_limit(left, job, hosts, 10).empty();
   };
   if (earliest_room_ms(now, after, job, is_victim, is_covered) <= before_ms) return nullptr;
-  const auto any_hosts = [](const World&, const Placement&) { return true; };
+  const auto any_hosts = [&](const World&, const World& left, const Placement&) {
+    return has_licenses(left, job);
+  };
   if (earliest_room_ms(now, after, job, is_victim, any_hosts) <= before_ms)
     return "uses up a promised limit";
   return now.might_preempt(job) ? "delays a promised preemption" : "breaks a promise";

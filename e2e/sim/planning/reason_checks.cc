@@ -23,9 +23,8 @@ bool is_in_the_way(const Situation& now, const Waiter& job, const Waiter& other)
   };
   if (is_worded(code::kLimitKeptForJob)) return now.rules.share_a_limit(job, other);
   if (is_worded(code::kLicensesKeptForJob)) return job.licenses() != 0 && other.licenses() != 0;
-  return (other.competes() || now.site.order.preempt_for_limits) &&
-         (now.site.order.backfill == SiteOrder::kNone ||
-          (job.usable_hosts & other.usable_hosts).any());
+  return now.may_take_room(other) && (now.site.order.backfill == SiteOrder::kNone ||
+                                      (job.usable_hosts & other.usable_hosts).any());
 }
 
 // Whether the job has free room, but its limits cover none of it.
@@ -127,8 +126,10 @@ void LatestStarts::drop_overtaken(const Situation& now) {
       return &other > job && other.job != job->job && now.rules.has_guarantee(*job) &&
              now.is_maybe_overdue(other) && now.rules.share_a_limit(other, *job);
     };
-    if (job == nullptr || job->may_be_limited || now.has_leaving_jobs() ||
-        absl::c_any_of(now.line, is_overtaken) ||
+    // The line does not show whose guarantee the room that is being made has used up.
+    if (job == nullptr || absl::c_any_of(now.line, is_overtaken) ||
+        now.exempts(Exemption::kGuarantee,
+                    now.has_leaving_jobs() && now.rules.has_guarantee(*job)) ||
         now.exempts(Exemption::kKeptLimit, absl::c_any_of(now.line, keeps_limit)))
       promised_.erase(JobId{id});
   }
@@ -141,8 +142,6 @@ void LatestStarts::on_settled(const Situation& now, Findings* findings) {
   for (const auto& [id, promised] : promised_)
     if (promised.time_ms <= now.world.time_ms)
       findings->push_back({"starts after its latest time", absl::StrCat("job ", id)});
-  // The line does not show whose guarantee the room that is being made has used up.
-  if (now.exempts(Exemption::kRoomIsMade, now.has_leaving_jobs())) return;
   Entries ahead;
   std::map<JobId, Promised> next_by_job;
   for (const Waiter& job : now.line) {
@@ -156,10 +155,7 @@ void LatestStarts::on_settled(const Situation& now, Findings* findings) {
                      (std::stoll(clock) * 60 + std::stoll(clock.substr(3))) * kMinuteMs;
       promised_.try_emplace(job.id, next);
     }
-    // A job that waits for a limit or a reservation is skipped, and arrives later like a new one.
-    if (!job.may_be_limited && job.reserved_until_ms == now.world.time_ms &&
-        !now.may_be_kept_from(job))
-      ahead.emplace(job.id, job.queue->name);
+    ahead.emplace(job.id, job.queue->name);
   }
 }
 

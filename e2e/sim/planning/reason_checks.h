@@ -17,7 +17,8 @@ bool has_true_reason(const Situation& now, const Waiter& job);
 // Call it once the rounds have settled and the reasons are stored.
 void check_reasons(const Situation& now, Findings* findings);
 
-// A job starts by the latest time that its reason names, unless a further job comes before it.
+// A job starts by the latest time that its reason names, whatever arrives behind it. Only a job that
+// comes before it in the order, and did not when the time was named, ends that promise.
 class LatestStarts {
  public:
   // Call it before each start and each preemption.

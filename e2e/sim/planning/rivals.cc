@@ -20,13 +20,11 @@ bool is_claimant(const Claimants& claimants, const Job& job) {
 std::optional<OwedRoom> room_owed_to(const Situation& now, const Waiter& job,
                                      const Claimants& claimants) {
   if (now.exempts(Exemption::kNotExamined, !job.is_examined) || job.usable_hosts.none() ||
-      now.exempts(Exemption::kWaitsForLimit, job.is_limited) ||
       now.exempts(Exemption::kRoomIsMade, is_claimant(claimants, *job.job)) ||
       now.exempts(Exemption::kKeptLimit, now.may_be_kept_from(job)))
     return std::nullopt;
   const auto goes_before = [&](const Waiter& other) {
-    const bool acts = other.competes() || now.site.order.preempt_for_limits;
-    return is_claimant(claimants, *other.job) || (&other < &job && acts);
+    return is_claimant(claimants, *other.job) || (&other < &job && now.may_take_room(other));
   };
   // Room that is made for another job uses up their guarantee, and this one then loses its place.
   const bool may_fall_back = absl::c_any_of(now.line, [&](const Waiter& other) {

@@ -69,12 +69,11 @@ const std::vector<Gres>& first_gres_of(const JobSpec& spec) {
   return options.total_gpus.empty() ? spec.gres.get() : options.total_gpus;
 }
 
-// The largest share of any resource of the host, as an amount of its GPUs or CPUs.
-uint64_t dominant_ppm(const Blocked& part, bool in_gpus) {
+// A job with GPUs counts with those. Any other counts with its larger share of the CPUs or memory.
+uint64_t counted_ppm(const Blocked& part, bool in_gpus) {
+  if (in_gpus) return part.gpu_ppm;
   const Machine& host = *part.host;
-  const uint64_t all_ppm = (in_gpus ? host.cards : host.cpus) * kOne;
-  return std::max({all_ppm * part.cpus / host.cpus, all_ppm * part.memory_mb / host.memory_mb,
-                   in_gpus ? part.gpu_ppm : 0});
+  return std::max(part.cpus * kOne, host.cpus * kOne * part.memory_mb / host.memory_mb);
 }
 
 }  // namespace
@@ -177,6 +176,12 @@ std::string Rules::broken_limit(const World& world, const Request& request,
   return "";
 }
 
+bool Rules::covers_after(const World& world, const World& rest, const Request& request,
+                         const Placement& placement) const {
+  const auto has_budget = [](const Scope& scope) { return scope.budgeted != nullptr; };
+  return covers(absl::c_any_of(scopes_of(request), has_budget) ? world : rest, request, placement);
+}
+
 bool Rules::has_guarantee(const Request& request) const {
   return absl::c_any_of(accounts_of(request), [&request](const Association* account) {
     return guarantee_ppm(request, *account) != 0;
@@ -209,7 +214,7 @@ uint64_t Rules::size_ppm(const World& world, const Request& request, const Place
   const bool in_gpus = !first_gres_of(request.spec()).empty();
   uint64_t ppm = 0;
   for (const Blocked& part : blocked_by(world, request.spec(), placement))
-    ppm += dominant_ppm(part, in_gpus);
+    ppm += counted_ppm(part, in_gpus);
   return ppm;
 }
 

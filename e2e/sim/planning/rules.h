@@ -45,6 +45,10 @@ class Rules {
     return broken_limit(world, request, placement, -10).empty();
   }
 
+  // The same once only the jobs of `rest` remain. Their ends free no part of a budget.
+  bool covers_after(const World& world, const World& rest, const Request& request,
+                    const Placement& placement) const;
+
   // The job's account, and those above it.
   const std::vector<const Association*>& accounts_of(const Request& request) const;
   bool is_in(const Request& request, const Association& account) const;

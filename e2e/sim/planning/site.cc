@@ -268,9 +268,8 @@ class SiteMaker : Dice {
     job.submit_ms = time_ms;
     JobSpec& spec = job.spec;
     JobOptions options;
-    spec.body = std::make_shared<const JobBody>(JobBody{"", {"/bin/true"}, {}});
     spec.user = pick({"ann", "bob"});
-    spec.uid = spec.gid = spec.user == "ann" ? 1001 : 1002;
+    complete_submission(&spec);
     spec.queue = site_.queues[below(site_.queues.size())].name;
     if (uses_queues_ && spec.queue == "low" && one_in(6)) options.queues = {"low", "mid"};
     if (uses_accounts_) spec.account = std::string(pick({"a", "a", "a1", "b", "b", "c"}));
@@ -319,6 +318,11 @@ std::vector<uint32_t> first_indices(size_t tasks) {
   std::vector<uint32_t> indices(tasks);
   std::iota(indices.begin(), indices.end(), 0);
   return indices;
+}
+
+void complete_submission(JobSpec* spec) {
+  spec->body = std::make_shared<const JobBody>(JobBody{"", {"/bin/true"}, {}});
+  spec->uid = spec->gid = spec->user == "ann" ? 1001 : 1002;
 }
 
 void tighten_bounds(Site* site) { site->has_tight_bounds = site->awaits_rounds = true; }

@@ -12,7 +12,6 @@ namespace xce::planning {
 
 // Every time in a site is a multiple of the tick after the beginning.
 inline constexpr int64_t kBeginningMs = 1'800'000'000'000, kTickMs = 10'000;
-inline constexpr int64_t kLongestGraceMs = 30'000;
 inline constexpr int64_t kNoTime = INT64_MAX;
 
 struct SiteJob {
@@ -40,7 +39,6 @@ struct HostChange {
 struct SiteOrder {
   enum Backfill : uint8_t { kNone, kEasy, kShortest, kConservative } backfill = kShortest;
   bool fair_share = false, smallest_first = false;
-  bool preempt_for_limits = false, preempt_least_harm = false;
   int64_t overdue_after_s = 604'800;
   uint32_t age_weight = 0, qos_weight = 0, size_weight = 0, fair_share_weight = 0;
   int64_t max_age_s = 1000;
@@ -75,6 +73,8 @@ struct Site {
 };
 
 std::vector<uint32_t> first_indices(size_t tasks);  // of an array
+// Adds the command, and the IDs of the user.
+void complete_submission(JobSpec* spec);
 void tighten_bounds(Site* site);
 // Estimates assume it too.
 inline bool awaits_rounds(const Site& site) { return site.awaits_rounds || site.is_predictable; }

@@ -87,8 +87,8 @@ void SiteCluster::restart_scheduler(const ShareUsage& usage) {
   sched::OrderSettings settings;
   settings.smallest_first = order.smallest_first;
   settings.overdue_after_s = order.overdue_after_s;
-  settings.preempt_for_limits = order.preempt_for_limits;
-  settings.preempt_least_harm = order.preempt_least_harm;
+  settings.preempt_for_limits = settings.preempt_least_harm = true;
+  settings.guarantees_count_only_gpus = true;
   settings.weights = {
       order.age_weight, order.size_weight, order.fair_share_weight, order.qos_weight, 0,
       order.max_age_s};

@@ -58,6 +58,8 @@ class SiteCluster {
   // The answer of `xce why` about a job's ID or a submission, without the ID.
   std::string why(const std::string& subject);
   Result modify_as_owner(const JobControl& control);
+  // When a running job ends, unless it is stopped.
+  int64_t end_ms_of(JobId id) const { return runs_.at(id).end_ms; }
   double fair_share_usage(const std::string& user) const;
   // Each start, preemption and new host, by its time.
   const std::multiset<std::pair<int64_t, std::string>>& decisions() const { return decisions_; }

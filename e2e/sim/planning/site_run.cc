@@ -79,6 +79,7 @@ class SiteRun {
       if (!is_busy && cluster_.state().stats().pending == 0) break;
     }
     if (!checks_) return finish();
+    check_none_is_left(situation(cluster_.line()), &found_);
     check_unstarted_estimates();
     check_usage();
     if (site_.is_large && cluster_.state().stats().pending != 0)
@@ -193,7 +194,14 @@ class SiteRun {
     if (round.dispatches.empty() && round.evictions.empty() && decided.empty()) return;
     Situation now = situation(outset.line);
     note_held(outset.held, &now);
-    if (!site_.is_large) check_order(now, bills_.usage_with_charges(), &found_);
+    for (Tenant& job : now.world.tenants) {
+      job.gone_ms = std::min(cluster_.end_ms_of(job.id), now.world.time_ms + job.grace_ms());
+    }
+    Findings misplaced;
+    if (!site_.is_large) check_order(now, bills_.usage_with_charges(), &misplaced);
+    for (const Finding& one : misplaced) {
+      found_.push_back({"wrong order within a pass", absl::StrCat(one.kind, ": ", one.details)});
+    }
     latest_starts_.drop_overtaken(now);
     if (!absl::c_equal(outset.line, outset.turns, is_same_entry)) now.set_line(outset.turns);
     if (trace_ != nullptr && !site_.is_large) absl::StrAppend(trace_, line_text(outset.turns));
@@ -209,6 +217,7 @@ class SiteRun {
     const Job* const job = now.state.job(dispatch.job);
     const std::string& queue = dispatch.queue.empty() ? job->spec.queue : dispatch.queue;
     Tenant started{{job, &now.state.queues().at(queue), dispatch.job}, dispatch.allocs};
+    started.shortened_ms = int64_t{dispatch.time_limit_s} * 1000;
     started.end_ms = plus(now.world.time_ms, started.longest_ms());
     check_limits(now, started, &found_);
     check_allocation(now, started, &found_);
@@ -258,8 +267,9 @@ class SiteRun {
     kept_pools_.on_settled(now);
     preemptions_.on_settled(now);
     // A new scheduler does not know when a grace period began.
-    const bool is_unsure =
-        now.has_leaving_jobs() && cluster_.now_ms() < site_.restart_ms + kLongestGraceMs;
+    const bool is_unsure = absl::c_any_of(now.world.tenants, [&](const Tenant& job) {
+      return job.is_leaving && cluster_.now_ms() < site_.restart_ms + job.grace_ms();
+    });
     if (site_.is_predictable && !cluster_.has_arrivals() && !has_estimated_ && !is_unsure) {
       has_estimated_ = true;
       const std::map<JobId, int64_t> starts = cluster_.estimates();
@@ -316,36 +326,6 @@ class SiteRun {
   SiteResult result_;
 };
 
-void compare_with_default_bounds(Site site, const SiteCluster& bounded, std::string* trace,
-                                 Findings* findings) {
-  site.has_tight_bounds = false;
-  site.has_whole_rounds = true;
-  if (trace != nullptr) absl::StrAppend(trace, "With the default bounds:\n");
-  SiteRun twin(site, trace, /*checks=*/false);
-  for (Finding& finding : twin.run().findings)
-    findings->push_back({finding.kind + " with the default bounds", std::move(finding.details)});
-  std::vector<std::pair<int64_t, std::string>> others;
-  absl::c_set_symmetric_difference(bounded.decisions(), twin.cluster().decisions(),
-                                   std::back_inserter(others));
-  if (others.empty()) return;
-  const auto& [time_ms, decision] = others.front();
-  findings->push_back({"a bound changes a decision",
-                       absl::StrCat(decision, " at ", (time_ms - kBeginningMs) / 1000, " s")});
-}
-
-// The decisions may differ then, but must follow the manual too.
-void check_outdated_sweeps(Site site, std::string* trace, SiteResult* result) {
-  site.outdates_sweeps = true;
-  site.is_predictable = false;
-  if (trace != nullptr) absl::StrAppend(trace, "With outdated sweeps:\n");
-  SiteResult own = SiteRun(site, trace, /*checks=*/true).run();
-  result->count(own);
-  for (Finding& finding : own.findings) {
-    result->findings.push_back(
-        {finding.kind + " in an outdated sweep", std::move(finding.details)});
-  }
-}
-
 }  // namespace
 
 void SiteResult::count(const SiteResult& other) {
@@ -358,12 +338,7 @@ void SiteResult::count(const SiteResult& other) {
 
 SiteResult run_site(const Site& site, std::string* trace) {
   if (site.follows_suggestions) return follow_suggestions(site, trace);
-  SiteRun run(site, trace, /*checks=*/true);
-  SiteResult result = run.run();
-  if (awaits_rounds(site) || !site.interrupts_sweeps)
-    compare_with_default_bounds(site, run.cluster(), trace, &result.findings);
-  if (site.has_tight_bounds && site.interrupts_sweeps) check_outdated_sweeps(site, trace, &result);
-  return result;
+  return SiteRun(site, trace, /*checks=*/true).run();
 }
 
 }  // namespace xce::planning

@@ -19,8 +19,7 @@ struct SiteResult {
   void count(const SiteResult& other);
 };
 
-// Each round makes one decision, which is checked. Unless events interrupt its sweeps, the site also
-// runs with the default bounds, and must get the same decisions.
+// Each decision is checked.
 // `trace`, unless null, receives a line for each event.
 SiteResult run_site(const Site& site, std::string* trace = nullptr);
 

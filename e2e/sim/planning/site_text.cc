@@ -47,35 +47,6 @@ std::string text_of(const T& value) {
 
 }  // namespace
 
-std::string site_text(const Site& site) {
-  const SiteOrder& order = site.order;
-  constexpr const char* kModes[] = {"none", "easy", "shortest", "conservative"};
-  std::string text = absl::StrCat(
-      "backfill=", kModes[order.backfill], " fair_share=", order.fair_share,
-      " smallest_first=", order.smallest_first, " weights=", order.has_weights(),
-      " overdue_after_s=", order.overdue_after_s, " restart=", text_of(site.restart_ms),
-      " interrupts=", site.interrupts_sweeps, " tight_bounds=", site.has_tight_bounds, "\n");
-  const auto add = [&text](const auto& records) {
-    for (const auto& record : records) absl::StrAppend(&text, text_of(record), "\n");
-  };
-  add(site.hosts);
-  add(site.queues);
-  add(site.policies);
-  add(site.reservations);
-  for (const HostWeight& one : site.weights)
-    absl::StrAppend(&text, "weight of ", one.hosts, " ", one.weight, "\n");
-  constexpr const char* kChanges[] = {" is drained", " resumes", " fails", " joins"};
-  for (const HostChange& change : site.host_changes)
-    absl::StrAppend(&text, site.hosts[change.host].name, kChanges[change.kind], " at ",
-                    text_of(change.time_ms), "\n");
-  for (const TimeChange& change : site.time_changes)
-    absl::StrAppend(&text, "change at ", text_of(change.time_ms), " ", text_of(change.queue), "\n");
-  for (size_t i = 0; i < site.jobs.size(); ++i)
-    absl::StrAppend(&text, "submission ", i, " at ", text_of(site.jobs[i].submit_ms), " ",
-                    text_of(site.jobs[i].spec), "\n");
-  return text;
-}
-
 std::string line_text(const std::vector<LineEntry>& line) {
   std::string text = "  line:";
   for (const LineEntry& entry : line) absl::StrAppend(&text, " ", entry.id, "/", entry.queue);

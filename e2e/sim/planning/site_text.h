@@ -1,4 +1,4 @@
-// A generated site as text, to read beside its trace. PURE.
+// The lines of a trace. PURE.
 #ifndef XCE_E2E_SIM_PLANNING_SITE_TEXT_H_
 #define XCE_E2E_SIM_PLANNING_SITE_TEXT_H_
 
@@ -11,8 +11,6 @@
 
 namespace xce::planning {
 
-// One line per record, with the fields that differ from their defaults.
-std::string site_text(const Site& site);
 std::string line_text(const std::vector<LineEntry>& line);
 std::string placement_text(const Placement& placement);
 std::string places_text(const Places& places);

@@ -194,6 +194,12 @@ void Situation::examine(Waiter* job) const {
     judge(fewer);
   }
   job->is_limited = job->is_limited && !is_covered_with_other_cards(with_pool, rules, *job);
+  const int64_t start_ms = job->is_limited ? earliest_start_ms(world, *job) : kNoTime;
+  if (start_ms == kNoTime || start_ms == world.time_ms) return;
+  const World later = world.at(start_ms);
+  job->outwaits_limit = absl::c_any_of(placements(later, *job), [&](const Placement& hosts) {
+    return rules.broken_limit(later, *job, hosts, 10).empty();
+  });
 }
 
 const Waiter* Situation::waiter(JobId id) const {
@@ -242,6 +248,10 @@ bool Situation::might_preempt(const Request& job) const {
                         [&](const Tenant& other) { return rules.may_preempt(job, claim, other); });
 }
 
+bool Situation::may_take_room(const Waiter& job) const {
+  return job.competes() || (job.usable_hosts.any() && might_preempt(job));
+}
+
 const Association* Situation::sure_claim(const Waiter& job) const {
   if (!rules.has_guarantee(job)) return nullptr;
   const Association* const claim = rules.claim_of(world, job, most_size_ppm(job));
@@ -267,12 +277,20 @@ bool Situation::may_be_kept_from(const Waiter& job) const {
         return true;
       continue;
     }
-    if (other.competes() && other.licenses() != 0 && job.licenses() != 0) return true;
+    if (may_take_room(other) && other.licenses() != 0 && job.licenses() != 0) return true;
     if (other.reserved_until_ms == world.time_ms && rules.share_a_limit(other, job) &&
-        (is_maybe_overdue(other) || (other.competes() && (has_pool || might_preempt(other)))))
+        (is_maybe_overdue(other) || (other.competes() && has_pool) || might_preempt(other)))
       return true;
   }
   return false;
+}
+
+bool Situation::is_free_in_time(const Waiter& job) const {
+  if (!job.outwaits_limit) return false;
+  const World later = world.at(earliest_start_ms(world, job));
+  return absl::c_all_of(placements(later.without_tenants(), job), [&](const Placement& hosts) {
+    return rules.covers_after(world, later, job, hosts);
+  });
 }
 
 const Waiter* Situation::first_for_hosts(int64_t* horizon_ms) const {
@@ -280,14 +298,13 @@ const Waiter* Situation::first_for_hosts(int64_t* horizon_ms) const {
   for (const Waiter& job : line) {
     if (!job.competes()) {
       // It may get a claim on hosts and limits by preempting for its limit.
-      if (exempts(Exemption::kRoomIsMade,
-                  site.order.preempt_for_limits && job.usable_hosts.any() && might_preempt(job)))
-        break;
+      if (exempts(Exemption::kRoomIsMade, may_take_room(job))) break;
       continue;
     }
     if (job.reserved_until_ms == world.time_ms) {
-      const bool is_unsure = exempts(Exemption::kWaitsForLimit, job.may_be_limited) ||
-                             exempts(Exemption::kKeptLimit, may_be_kept_from(job));
+      const bool is_unsure =
+          exempts(Exemption::kLimitedHosts, job.may_be_limited && !is_free_in_time(job)) ||
+          exempts(Exemption::kKeptLimit, may_be_kept_from(job));
       return is_unsure ? nullptr : &job;
     }
     if (exempts(Exemption::kNoBackfill, site.order.backfill == SiteOrder::kNone)) return nullptr;

@@ -32,12 +32,14 @@ struct Waiter : Request {
   HostSet usable_hosts;
   bool is_limited = false;        // by a limit, wherever it runs
   bool may_be_limited = false;    // by a limit, on some hosts
+  // It is limited, but no longer at the later time at which it has hosts. It then has a promise.
+  bool outwaits_limit = false;
   int64_t reserved_until_ms = 0;  // on an idle cluster, reservations let it start then
   // In a large site, only the first jobs of each queue are. The others may need all its hosts.
   bool is_examined = true;
 
   // Whether it may be waiting for hosts, so that later jobs must make way for it.
-  bool competes() const { return usable_hosts.any() && !is_limited; }
+  bool competes() const { return usable_hosts.any() && (!is_limited || outwaits_limit); }
 };
 
 // Valid until the state changes.
@@ -63,6 +65,8 @@ class Situation {
   // Whether the job may have a right to preempt `victim`, or any running job.
   bool might_preempt(const Request& job, const Request& victim) const;
   bool might_preempt(const Request& job) const;
+  // Whether it may be waiting for hosts, or may preempt for its limit.
+  bool may_take_room(const Waiter& job) const;
   // The account whose guarantee covers the job however large it turns out, or null.
   const Association* sure_claim(const Waiter& job) const;
   // The same, if it lets the job preempt on every host.
@@ -89,6 +93,8 @@ class Situation {
   void read_jobs();
   Machine& add_machine(const HostAttrs& host, const std::string& rack);
   void examine(Waiter* job) const;
+  // Whether a job that outwaits its limit is then covered on any hosts.
+  bool is_free_in_time(const Waiter& job) const;
 
   Exemptions* const exemptions_;
   std::deque<Machine> machines_;

@@ -12,13 +12,16 @@ namespace {
 
 // Until when the job is sure not to start, so that others may backfill.
 int64_t backfill_until_ms(const Situation& now, const Waiter& job) {
-  const bool is_timed = absl::c_none_of(
-      now.world.tenants, [](const Tenant& tenant) { return tenant.end_ms == kNoTime; });
-  if (!is_timed || now.has_pool || now.might_preempt(job)) return job.reserved_until_ms;
+  constexpr int64_t kWithoutDateMs = 3'600'000;
+  if (now.has_pool || now.might_preempt(job)) return job.reserved_until_ms;
+  Request shortest = job;
+  shortest.shortened_ms = int64_t{job.spec().options->min_time_s} * 1000;
+  const int64_t start_ms = earliest_start_ms(now.world, shortest);
+  if (start_ms != kNoTime) return start_ms;
   // If its reservation would be over by then, it can only hope that other jobs end early.
-  const int64_t start_ms = earliest_start_ms(now.world, job);
-  return start_ms == kNoTime && !job.spec().options->reservation.empty() ? job.reserved_until_ms
-                                                                         : start_ms;
+  return job.spec().options->reservation.empty()
+             ? std::max(job.reserved_until_ms, now.world.time_ms + kWithoutDateMs)
+             : job.reserved_until_ms;
 }
 
 // Whether a limit that they share would refuse `other` on some hosts once the job runs.
@@ -34,9 +37,9 @@ bool may_use_up_a_limit(const Situation& now, const Waiter& job, const Placement
          !other.spec().options->reservation.empty();
 }
 
-bool may_delay_an_earlier_job(const Situation& now, const Waiter& job, const Placement& placement) {
+bool may_delay_an_earlier_job(const Situation& now, const Waiter& job, int64_t end_ms,
+                              const Placement& placement) {
   const HostSet blocked = hosts_blocked_by(now.world, job.spec(), placement);
-  const int64_t end_ms = plus(now.world.time_ms, job.longest_ms());
   for (const Waiter& other : now.line) {
     if (&other == &job) break;
     if (!other.competes()) continue;
@@ -100,26 +103,41 @@ bool is_within_limits(const Situation& now, const World& world, const Waiter& jo
   });
 }
 
-}  // namespace
-
-bool must_start(const Situation& now, const Waiter& job) {
+// `request` is the job, possibly with a shorter time limit.
+bool must_start_as(const Situation& now, const Waiter& job, const Request& request) {
   if (now.exempts(Exemption::kNotExamined, !job.is_examined) || !has_licenses(now.world, job))
     return false;
+  const int64_t end_ms = plus(now.world.time_ms, request.longest_ms());
   const auto is_allowed = [&](const Placement& placement) {
-    return now.rules.broken_limit(now.world, job, placement, -10).empty() &&
+    return now.rules.covers(now.world, job, placement) &&
            !now.exempts(Exemption::kKeptLimit, now.may_be_kept_from(job)) &&
-           !now.exempts(Exemption::kPromisedHosts, may_delay_an_earlier_job(now, job, placement));
+           !now.exempts(Exemption::kPromisedHosts,
+                        may_delay_an_earlier_job(now, job, end_ms, placement));
   };
-  return absl::c_any_of(placements(now.world, job), is_allowed);
+  return absl::c_any_of(placements(now.world, request), is_allowed);
 }
+
+}  // namespace
+
+bool must_start(const Situation& now, const Waiter& job) { return must_start_as(now, job, job); }
 
 void check_nothing_can_start(const Situation& now, Findings* findings) {
   // See PreemptionChecks::check_owed_room() for the hosts that no job is leaving.
   if (now.exempts(Exemption::kRoomIsMade, now.has_leaving_jobs())) return;
-  for (const Waiter& job : now.line)
-    if (must_start(now, job))
-      return findings->push_back(
-          {idle_kind(now, job), absl::StrCat("job ", job.id, " could start")});
+  for (const Waiter& job : now.line) {
+    Request shortest = job;
+    shortest.shortened_ms = int64_t{job.spec().options->min_time_s} * 1000;
+    const bool fits = must_start(now, job);
+    if (!fits && (shortest.shortened_ms == 0 || !must_start_as(now, job, shortest))) continue;
+    return findings->push_back({fits ? idle_kind(now, job) : "idle beside a shorter gap",
+                                absl::StrCat("job ", job.id, " could start")});
+  }
+}
+
+void check_none_is_left(const Situation& now, Findings* findings) {
+  for (const Waiter& job : now.line) {
+    if (must_start(now, job)) return findings->push_back({"starves", absl::StrCat("job ", job.id)});
+  }
 }
 
 void check_line(const Situation& now, Findings* findings) {

@@ -11,6 +11,8 @@ bool must_start(const Situation& now, const Waiter& job);
 // Once the rounds have settled, no job waits that the rules let start. While victims are stopping,
 // PreemptionChecks checks that.
 void check_nothing_can_start(const Situation& now, Findings* findings);
+// The same at the end of a run, when the cluster has been idle for a long time.
+void check_none_is_left(const Situation& now, Findings* findings);
 // sprio lists every eligible job.
 void check_line(const Situation& now, Findings* findings);
 // A start breaks no limit. `charged_s` is usage in `now` that was charged only with the start.

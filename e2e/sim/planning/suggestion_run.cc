@@ -66,9 +66,8 @@ SiteResult follow_suggestions(const Site& site, std::string* trace) {
     ++result.suggestions;
     if (cluster.state().job(id)->state != JobState::kPending) continue;
     result.findings.push_back(
-        {absl::StrCat("suggested ", option,
-                      modified.status == 0 ? " does not help" : " is refused"),
-         absl::StrCat("job ", id, " with ", value, " ", modified.message.text())});
+        {modified.status == 0 ? "a suggestion does not help" : "a suggestion is refused",
+         absl::StrCat("job ", id, " with ", option, " ", value, " ", modified.message.text())});
   }
   return result;
 }
