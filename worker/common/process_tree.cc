@@ -288,6 +288,11 @@ uint64_t start_ticks(pid_t pid) {
   return stat && stat->state != 'Z' && stat->state != 'X' ? stat->start_ticks : 0;
 }
 
+bool is_stopped(pid_t pid) {
+  const std::optional<Stat> stat = read_stat(pid);
+  return stat && stat->state == 'T';
+}
+
 std::string boot_id() {
   std::string id = read_small_file("/proc/sys/kernel/random/boot_id");
   while (!id.empty() && id.back() == '\n') id.pop_back();

@@ -81,6 +81,9 @@ std::string usage_line(pid_t first_process, uint64_t earlier_cpu_ms);
 // processes of one pid.
 uint64_t start_ticks(pid_t pid);
 
+// Whether a signal has stopped the process.
+bool is_stopped(pid_t pid);
+
 // The kernel's id of this boot; "" when it has none.
 std::string boot_id();
 

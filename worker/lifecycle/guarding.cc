@@ -8,8 +8,7 @@
 namespace xce::worker {
 namespace {
 
-constexpr int64_t kGuardLookMs = 1000;     // between two looks at the lease
-constexpr int64_t kShepherdFirstMs = 100;  // that it has to pause the job before the guard does
+constexpr int64_t kGuardLookMs = 1000;  // between two looks at the lease
 
 class Guard {
  public:

@@ -12,6 +12,9 @@
 
 namespace xce::worker {
 
+// The time after the expiry of a lease in which the shepherd can pause the job before the guard does.
+inline constexpr int64_t kShepherdFirstMs = 100;
+
 // A shepherd and its job's processes, as their guard sees them.
 class GuardedShepherd {
  public:

@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "model/codes/worker.h"
 #include "model/types/verdicts.h"
+#include "worker/lifecycle/guarding.h"
 
 namespace xce::worker {
 namespace {
@@ -269,14 +270,27 @@ void Shepherding::keep_leases() {
   if (!spec_.leased()) return;
   const int64_t left_ms = lease_left_ms();
   if (paused_) read_orders();  // the worker orders its kills before it renews the lease
+  if (!paused_ && left_ms <= 0) note_own_stops();
   set_paused(left_ms <= 0 || (paused_ && abandoned_));
   lease_look_at_ = now_ms() + (paused_ ? kPausedLookMs : std::min(kLookMs, left_ms));
+}
+
+// A user or the job itself may have stopped some processes. Once the guard may have paused the job,
+// they cannot be told from the others.
+void Shepherding::note_own_stops() {
+  job_->note_stopped_processes();
+  keeps_own_stops_ =
+      clocks_->boot_ms() < lease_.expiry_ms(spec_.short_lease_ms()) + kShepherdFirstMs;
 }
 
 void Shepherding::set_paused(bool paused) {
   if (paused == paused_) return;
   paused_ = paused;
-  if (paused || !suspended_ || terminating_) signal_all(paused ? kSigStop : kSigCont);
+  const bool keeps_stops = !paused && std::exchange(keeps_own_stops_, false);
+  if (paused || terminating_ || (!suspended_ && !keeps_stops))
+    signal_all(paused ? kSigStop : kSigCont);
+  else if (!suspended_)
+    job_->continue_other_processes();
   if (first_ended_) return;
   if (paused && !clock_stopped_) paused_at_ms_ = now_ms();
   if (!paused) count_pause();
@@ -521,7 +535,10 @@ void Shepherding::start_sweep() {
 }
 
 void Shepherding::signal_all(uint32_t signal) {
-  if (paused_ && signal == kSigCont) return;
+  if (paused_ && signal == kSigCont) {
+    keeps_own_stops_ = false;  // the end of the pause sends it
+    return;
+  }
   job_->signal_all(signal, /*spare_session=*/now_ms() < give_up_at_ - kGiveUpMs + kCloseMs);
 }
 

@@ -77,6 +77,10 @@ class ShepherdedJob {
     if (with_steps) return signal_beside_steps(kSigTerm);
     signal_all(kSigTerm, false);
   }
+  // Remembers which processes are stopped now.
+  virtual void note_stopped_processes() {}
+  // Sends SIGCONT to all others.
+  virtual void continue_other_processes() { signal_all(kSigCont, false); }
   virtual void signal_script(uint32_t signal) = 0;
   virtual void kill_cgroup() = 0;
   // Whether some limit must be enforced by calling measure(), for lack of a cgroup.
@@ -135,6 +139,7 @@ class Shepherding {
   int64_t lease_left_ms();
   void keep_leases();
   void set_paused(bool paused);
+  void note_own_stops();
   void count_pause();
   void abandon();
   int64_t grace_left_ms() const;
@@ -185,6 +190,7 @@ class Shepherding {
   uint64_t signals_restore_id_ = 0;      // the restore since which that number counts
   Lease lease_;                          // as last read
   bool paused_ = false;                  // its lease has expired: nothing may continue it
+  bool keeps_own_stops_ = false;         // what was stopped before the pause stays so after it
   std::optional<int64_t> paused_at_ms_;  // unless the pause is part of one by an administrator
   int64_t lease_paused_ms_ = 0;          // the finished pauses, which the time limit omits
   bool abandoned_ = false;   // another attempt may start soon, which shortens the grace period

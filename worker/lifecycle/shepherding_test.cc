@@ -59,6 +59,11 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
     signal_job(signal);
   }
   void signal_script(uint32_t signal) override { signal_job(signal); }
+  void note_stopped_processes() override { now_ms += note_takes_ms; }
+  void continue_other_processes() override {
+    signal_job(kSigCont);
+    spared_stopped = true;
+  }
   void kill_cgroup() override {}
   bool needs_polling() const override { return false; }
   Excess measure() override { return {}; }
@@ -101,7 +106,8 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   void kill_inherited() override {}
 
   int64_t now_ms = 0;
-  bool logs_sigcont = false;
+  int64_t note_takes_ms = 0;
+  bool logs_sigcont = false, spared_stopped = false;
   int marked = 0;
   std::map<int64_t, std::function<void()>> script;  // what happens when
   Lease lease{kExpiryMs};
@@ -363,6 +369,28 @@ TEST(Shepherding, ExpiredLeasePausesTheJobAndItsTimeLimit) {
       << job.signals;
   EXPECT_EQ(job.lease_paused_s, 100u);
   EXPECT_EQ(job.outcome, "TIMEOUT");
+}
+
+TEST(Shepherding, EndOfAPauseSparesProcessesThatWereStoppedBefore) {
+  FakeJob job;
+  run_through_outage(&job);
+  EXPECT_TRUE(job.spared_stopped);
+}
+
+TEST(Shepherding, EndOfAPauseSparesNothingThatTheGuardMayHaveStopped) {
+  FakeJob job;
+  job.note_takes_ms = kShepherdFirstMs;
+  run_through_outage(&job);
+  EXPECT_TRUE(absl::StartsWith(job.signals, "19@30100 18@130000 ")) << job.signals;
+  EXPECT_FALSE(job.spared_stopped);
+}
+
+TEST(Shepherding, JobThatIsResumedDuringAPauseContinuesEntirely) {
+  FakeJob job;
+  job.script[1000] = [&job] { job.orders = "suspend\n"; };
+  run_through_outage(&job, "resume\n");
+  EXPECT_TRUE(absl::StartsWith(job.signals, "19@1000 19@30000 18@130000 ")) << job.signals;
+  EXPECT_FALSE(job.spared_stopped);
 }
 
 TEST(Shepherding, PausedAttemptThatWasGivenUpNeverContinues) {

@@ -24,6 +24,7 @@
 #include "model/codes/worker.h"
 #include "model/stream/stop_mark.h"
 #include "model/stream/stop_socket.h"
+#include "model/types/attempt_numbers.h"
 #include "worker/common/job_files.h"
 #include "worker/common/polled_limits.h"
 #include "worker/common/process_tree.h"
@@ -108,6 +109,10 @@ class Shepherd final : private ShepherdedJob {
     signal_tree(signal, /*spare_session=*/false, static_cast<int>(spec_.job.id));
   }
   void signal_stop(bool with_steps) override;
+  void note_stopped_processes() override;
+  void continue_other_processes() override {
+    signal_tree(SIGCONT, /*spare_session=*/false, /*mark=*/0, /*spare_tasks=*/false, stopped_);
+  }
   void signal_script(uint32_t signal) override;
   void kill_cgroup() override { cgroup_->kill_all(); }
   bool needs_polling() const override;
@@ -129,13 +134,16 @@ class Shepherd final : private ShepherdedJob {
   bool is_of_job(pid_t pid) const;
   bool closes_session(pid_t pid) const;
   pid_t first_process() const { return under_session_ != 0 ? under_session_ : pid_; }
-  void signal_tree(uint32_t number, bool spare_session, int mark, bool spare_tasks = false);
+  std::vector<pid_t> processes() const;
+  void signal_tree(uint32_t number, bool spare_session, int mark, bool spare_tasks = false,
+                   const std::vector<pid_t>& spared = {});
 
   const std::string data_dir_, dir_name_, job_dir_;
   StatusFile status_;
   Carryover* const carryover_;
   const SystemClocks clocks_;
   AttemptName name_;
+  std::vector<pid_t> stopped_;  // see note_stopped_processes()
   ShepherdSpec spec_;
   std::unique_ptr<JobCgroup> cgroup_;
   std::unique_ptr<JobStart> start_;
@@ -177,7 +185,7 @@ bool Shepherd::run(bool reusable) {
   }
   if (spec_.job.by_verdict && spec_.job.spec.step == nullptr &&
       spec_.job.spec.options->launch == Launch::kProgram)
-    requests_ = stream::StopSocket::listen({spec_.cluster_id, spec_.job.id, spec_.job.attempt},
+    requests_ = stream::StopSocket::listen({spec_.cluster_id, spec_.job.id, attempt_number(spec_.job)},
                                            spec_.run_as ? spec_.uid : getuid());
   earlier_cpu_ms_ = own_cpu_ms();
   Shepherding shepherding(spec_, this, &clocks_);
@@ -307,17 +315,14 @@ bool Shepherd::closes_session(pid_t pid) const {
 // Every process of the job gets the signal once. The tree may grow meanwhile, so it is read again
 // to kill, stop or continue the job. After any other signal, a new process may be a command of that
 // signal's handler, and must not get it.
-void Shepherd::signal_tree(uint32_t number, bool spare_session, int mark, bool spare_tasks) {
+void Shepherd::signal_tree(uint32_t number, bool spare_session, int mark, bool spare_tasks,
+                           const std::vector<pid_t>& spared) {
   const int signal = static_cast<int>(number);
-  std::vector<pid_t> signalled;
+  std::vector<pid_t> signalled = spared;
   const int rounds = signal == SIGKILL || signal == SIGSTOP || signal == SIGCONT ? 10 : 1;
   for (int round = 0; round < rounds; ++round) {
     bool fresh = false;
-    std::vector<pid_t> tree = descendants(getpid());
-    for (pid_t member : cgroup_->members()) {
-      if (std::find(tree.begin(), tree.end(), member) == tree.end()) tree.push_back(member);
-    }
-    for (pid_t pid : tree) {
+    for (pid_t pid : processes()) {
       if (std::find(signalled.begin(), signalled.end(), pid) != signalled.end()) continue;
       if (signal == SIGKILL && spare_session && closes_session(pid)) continue;
       if (spare_tasks && is_stopped_by_step(pid, first_process())) continue;
@@ -329,6 +334,19 @@ void Shepherd::signal_tree(uint32_t number, bool spare_session, int mark, bool s
     }
     if (!fresh) break;
   }
+}
+
+std::vector<pid_t> Shepherd::processes() const {
+  std::vector<pid_t> tree = descendants(getpid());
+  for (const pid_t member : cgroup_->members())
+    if (std::find(tree.begin(), tree.end(), member) == tree.end()) tree.push_back(member);
+  return tree;
+}
+
+void Shepherd::note_stopped_processes() {
+  stopped_.clear();
+  for (const pid_t pid : processes())
+    if (is_stopped(pid)) stopped_.push_back(pid);
 }
 
 void Shepherd::signal_stop(bool with_steps) {
