@@ -11,6 +11,7 @@
 #include "controller/state/operations/jobs/attempts/reasons.h"
 #include "controller/state/operations/jobs/attempts/recovery.h"
 #include "model/codes/signals.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/attempts.h"
 
 namespace xce::state {
@@ -18,10 +19,12 @@ namespace {
 
 constexpr int64_t kLateClockMarginMs = 2000;
 
-// The attempt whose outcome was assumed, if the job has ended with it or waits for the next one.
-bool find_assumed_attempt(const Job& job, Attempt* attempt, std::vector<Alloc>* allocs) {
+// The attempt whose outcome was assumed, unless a later one was placed or a user has asked for one.
+bool find_assumed_attempt(const Tables& tables, const Job& job, Attempt* attempt,
+                          std::vector<Alloc>* allocs) {
   const AttemptLog& log = job.attempts;
-  if (log.assumed_ms == 0 || has_hosts(job.state)) return false;
+  if (log.assumed_ms == 0) return false;
+  if (tables.requeue_wanted.contains(job.id) && log.stop != StopCause::kPreempted) return false;
   if (is_waiting(job.state)) {
     if (log.earlier.empty()) return false;
     *attempt = log.earlier.back();
@@ -42,7 +45,8 @@ bool ended_before(int64_t time_ms, const Attempt& attempt, const Report& report)
 }
 
 bool is_scripts_own_result(const Job& job, const Attempt& attempt, const Report& report) {
-  if (report.kind != NotifyKind::kFinish || report.inherited || report.attempt != attempt.number)
+  if (report.kind != NotifyKind::kFinish || report.inherited ||
+      report.attempt != attempt_id(attempt))
     return false;
   if (job.attempts->disturbed && !ended_before(job.attempts->assumed_ms, attempt, report))
     return false;
@@ -79,9 +83,6 @@ void take_result(ApplyContext& context, const Report& report, int64_t end_ms, Jo
   }
   job.exit_code = report.exit_code;
   job.exit_signal = static_cast<uint8_t>(report.exit_signal);
-  job.why = report.why;
-  job.desired = Desired::kRun;
-  job.kill_signal = 0;
   job.ended_by = 0;
   job.stdout_file = cut_text(tables.version, report.stdout_file, kMaxTextBytes);
   job.stderr_file = cut_text(tables.version, report.stderr_file, kMaxTextBytes);
@@ -96,20 +97,38 @@ void take_result(ApplyContext& context, const Report& report, int64_t end_ms, Jo
   });
 }
 
+// The job still waits for its steps or epilogs on other hosts, and then ends with this result.
+void replace_outcome(ApplyContext& context, const Report& report, int64_t end_ms, CodedText reason,
+                     Job& job) {
+  context.tables.requeue_wanted.erase(job.id);
+  take_result(context, report, end_ms, job);
+  edit_attempts(job, [&](AttemptLog& log) {
+    log.outcome = report.outcome;
+    log.outcome_why = report.why;
+    log.outcome_ms = end_ms;
+    log.outcome_reason = std::move(reason);
+  });
+  context.touch(job);
+  context.unsettled.insert(job.id);
+}
+
 }  // namespace
 
-// The attempt's charge stays as it is, like those of all attempts on silent hosts.
+// The charge of an attempt that is over stays as it is, like those of all attempts on silent hosts.
 void correct_assumed_end(ApplyContext& context, const std::string& host, const Report& report) {
   JobTable& jobs = context.tables.jobs;
   const Job* const found = jobs.find(report.job);
   Attempt attempt;
   std::vector<Alloc> allocs;
-  if (found == nullptr || !find_assumed_attempt(*found, &attempt, &allocs) ||
+  if (found == nullptr || !find_assumed_attempt(context.tables, *found, &attempt, &allocs) ||
       allocs.front().host != host || !is_scripts_own_result(*found, attempt, report))
     return;
   Job& job = jobs.at(found->id);
   const int64_t earliest_ms = std::max({attempt.start_ms, attempt.placed_ms, job.submit_ms});
   const int64_t end_ms = std::max(std::min(report.time_ms, context.now_ms), earliest_ms);
+  CodedText reason =
+      bounded_reason(context.tables, extended(report.message, code::kResultArrivedLate(host)));
+  if (has_hosts(job.state)) return replace_outcome(context, report, end_ms, std::move(reason), job);
   const bool waits = is_waiting(job.state);
   if (waits) end_job(context, job, report.outcome, end_ms, {});
   jobs.set_end(job, 0);  // the record's size and its place among the ended ones change
@@ -119,8 +138,10 @@ void correct_assumed_end(ApplyContext& context, const std::string& host, const R
   }
   take_result(context, report, end_ms, job);
   jobs.set_state(job, report.outcome);
-  job.reason =
-      bounded_reason(context.tables, extended(report.message, code::kResultArrivedLate(host)));
+  job.why = report.why;
+  job.desired = Desired::kRun;
+  job.kill_signal = 0;
+  job.reason = std::move(reason);
   context.touch(job);
   jobs.set_end(job, end_ms);
 }

@@ -119,5 +119,30 @@ TEST_F(LateResults, AScriptWhoseRequestWasRefusedDoesNotComplete) {
   EXPECT_EQ(state_after(id, JobState::kCompleted, kLateOutageMs + 1), JobState::kLost);
 }
 
+TEST_F(LateResults, CorrectAnAttemptThatStillHoldsItsOtherHosts) {
+  Recovery recovery;
+  recovery.expedite = true;  // so it waits for all its steps
+  const JobId id = start(job_with(/*requeue=*/true, recovery)), step = start_step(id);
+  lose(HostAction::kFenced);
+  ASSERT_EQ(job(id).state, JobState::kRunning);
+  ASSERT_TRUE(has_hosts(job(step + 1).state));
+  EXPECT_EQ(state_after(id, JobState::kCompleted), JobState::kCompleted);
+  EXPECT_EQ(job(id).end_ms, started_ms + kLateRunMs);
+  EXPECT_EQ(job(id).desired, Desired::kRun);
+  EXPECT_TRUE(job(id).reason.is(code::kResultArrivedLate));
+  EXPECT_TRUE(job(id).attempts->earlier.empty());
+}
+
+TEST_F(LateResults, DoNotUndoARequeueOfAnAttemptThatStillHoldsHosts) {
+  Recovery recovery;
+  recovery.expedite = true;
+  const JobId id = start(job_with(/*requeue=*/true, recovery)), step = start_step(id);
+  lose(HostAction::kFenced);
+  ASSERT_EQ(order(alice(), JobAction::kRequeue, id), 0);
+  EXPECT_EQ(state_after(id, JobState::kCompleted), JobState::kRunning);
+  end(step + 1, JobState::kKilled);
+  EXPECT_EQ(job(id).state, JobState::kPending);
+}
+
 }  // namespace
 }  // namespace xce::state
