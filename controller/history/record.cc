@@ -80,9 +80,11 @@ BodyHash hash_of_body(std::string_view body_record) {
 std::string encode_record(Index departed, const Job& job, const BodyHash& body) {
   Job bare = job;
   bare.spec.body = nullptr;
-  if (const auto step = wide_step_of(job))
-    bare.spec.step = std::make_shared<const Step>(
-        Step{step->job, {}, step->attempt, step->array_id, step->array_index, step->number});
+  if (const auto step = wide_step_of(job)) {
+    Step kept{step->job, {}, step->attempt, step->array_id, step->array_index, step->number};
+    kept.skipped_ids = step->skipped_ids;
+    bare.spec.step = std::make_shared<const Step>(std::move(kept));
+  }
   return with_index(departed, &body, wire::encode_job(bare));
 }
 

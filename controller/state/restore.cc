@@ -81,6 +81,9 @@ class Restorer final : public StateBuilder {
         log.restored_ms = log.outcome == JobState::kPending ? std::max(restored_ms_, now_ms_)
                                                             : kEndedBeforeRestoreMs;
         log.restored_signals = from.signals;
+        if (how_.hold_waiting && from.spec.requeue && !from.spec.step &&
+            rule::kPausingLeases.holds_at(totals_.version))
+          log.may_be_replaced = true;
       });
       job.reason = code::kRestoredRunning(how_.when);
       job.modify_index = how_.index;

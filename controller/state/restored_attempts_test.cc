@@ -10,6 +10,8 @@
 #include "model/codes/restores.h"
 #include "model/codes/site.h"
 #include "model/codes/worker.h"
+#include "model/types/attempt_numbers.h"
+#include "model/types/pauses.h"
 
 namespace xce::state {
 namespace {
@@ -32,6 +34,14 @@ class RestoredAttempts : public ::testing::Test, public AttemptCluster {
     index = state.applied();
     time_ms += age_ms + 1000;
     join_scheduler("s", 1);
+  }
+  void rejoin(bool lease_expired) {
+    Join join;
+    join.role = Role::kWorker;
+    join.host = host("n1").attrs;
+    join.instance = host("n1").instance;
+    join.lease_expired = lease_expired;
+    ASSERT_EQ(run(a_daemon(Role::kWorker, "n1"), join).status, 0);
   }
   void step_clock(int64_t step_ms) {
     Entry entry;
@@ -81,6 +91,8 @@ TEST_F(RestoredAttempts, TheNextAttemptSkipsTheNumbersOfTheLostCluster) {
 
 TEST_F(RestoredAttempts, AFinishedOneKeepsItsNumberThroughEachRestore) {
   upgrade_to(kVersion08);
+  worker_release = "0.8.0";
+  boot("n1");
   const JobId id = start(a_job(), {"n1"});
   end(id, JobState::kCompleted);
   restore_after(kHourMs);
@@ -96,6 +108,36 @@ TEST_F(RestoredAttempts, AFinishedOneKeepsItsNumberThroughEachRestore) {
   start_again(id, {"n1"});
   EXPECT_EQ(job(id).attempts->earlier.back().number, 1U);
   EXPECT_EQ(job(id).attempt, 2 * kRestoreAttempts + 2);
+  EXPECT_EQ(attempt_number(job(id)), 2U);
+}
+
+TEST_F(RestoredAttempts, OneThatItsLeaseHasPausedIsSuspendedUntilAUserResumesIt) {
+  upgrade_to(kVersion08);
+  const JobId id = start_with_retry(), step = start_step(id), plain = start(a_job(), {"n1"});
+  restore_after(kHourMs);
+  rejoin(/*lease_expired=*/true);
+  for (const JobId each : {id, step}) {
+    EXPECT_EQ(job(each).desired, Desired::kSuspend);
+    EXPECT_TRUE(is_paused(job(each)));
+  }
+  EXPECT_EQ(job(plain).desired, Desired::kRun) << "it cannot have restarted";
+  notify("n1", {report("n1", NotifyKind::kStop, id)});
+  EXPECT_TRUE(job(id).reason.is(code::kRestoredSuspended));
+  ASSERT_EQ(order(alice(), JobAction::kResume, id), 0);
+  rejoin(/*lease_expired=*/true);
+  for (const JobId each : {id, step}) {
+    EXPECT_EQ(job(each).desired, Desired::kRun);
+    EXPECT_FALSE(is_paused(job(each)));
+  }
+}
+
+TEST_F(RestoredAttempts, OneWhoseLeaseHasOutlastedTheRestoreContinues) {
+  upgrade_to(kVersion08);
+  const JobId id = start_with_retry();
+  restore_after(1000);
+  rejoin(/*lease_expired=*/false);
+  rejoin(/*lease_expired=*/true);  // in a later outage
+  EXPECT_EQ(job(id).desired, Desired::kRun);
 }
 
 TEST_F(RestoredAttempts, TheRetryOfOneThatEndedBeforeTheRestoreIsHeld) {

@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "frontend/session/terminal.h"
 #include "model/codes/reasons.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/verdicts.h"
 
 namespace xce::cli {
@@ -64,7 +65,8 @@ void OwnScript::await_verdict(Session& session) {
     if (page.jobs.empty()) return;
     const Job& job = page.jobs.front();
     const bool is_requested = is_reachable_ && stream::stops_job(request_.kind);
-    if (job.attempt != name_.attempt || !(is_requested ? lacks_verdict(job) : awaits_verdict(job)))
+    if (attempt_number(job) != name_.attempt ||
+        !(is_requested ? lacks_verdict(job) : awaits_verdict(job)))
       return;
   }
 }

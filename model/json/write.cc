@@ -6,6 +6,7 @@
 #include "common/base/utf8.h"
 #include "model/fit/parts.h"
 #include "model/json/forms.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/attempts.h"
 
 namespace xce {
@@ -35,9 +36,17 @@ void write_attempts(const Job& job, bool full, To* to) {
   append(to, "useful_share", share ? Json(*share) : Json());
 }
 
+Job with_number_for_id(Job job) {
+  job.attempt = attempt_number(job);
+  return job;
+}
+
 template <typename To>
 void write_job(const Job& job, bool full, To* to) {
-  write_fields(job, to);
+  if (job.attempts->skipped_ids == 0)
+    write_fields(job, to);
+  else
+    write_fields(with_number_for_id(job), to);
   append(to, "tasks", job.tasks);
   append(to, "indices", job.tasks > 1 ? Json(indices_of(job)) : Json());
   Json hosts = Json::array();

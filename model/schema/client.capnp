@@ -2185,6 +2185,7 @@ struct HelloReply $model {
   earlierBaseRelease @14 :BaseRelease $since("0.7");  # of the jobs that have no compatibility
   # half of a limit on this user's connections is in use, so a client that only waits should disconnect and poll
   crowded @15 :Bool $since("0.8");
+  pollMs @17 :UInt32 $since("0.8");  # with crowded: the longest pause before its next poll
   clusterName @16 :Text $since("0.8");  # like slurmRelease
 }
 struct BackupPart $model {  # of the bytes of a backup; the answer to `backup` has none

@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "common/base/utf8.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/host_names.h"
 
 namespace xce {
@@ -41,7 +42,8 @@ Attempt current_attempt(const Job& job) {
         if (attempt.devices.size() < kMaxAttemptDevices) attempt.devices.push_back(device);
     }
   }
-  attempt.number = job.attempt;
+  attempt.number = attempt_number(job);
+  attempt.skipped_ids = log.skipped_ids;
   attempt.hosts = shortened(fold(hosts));
   attempt.host_count = static_cast<uint32_t>(hosts.size());
   attempt.placed_ms = job.placed_ms;

@@ -75,7 +75,7 @@ std::vector<Job> earlier_attempts(const Job& job) {
   const uint32_t omitted = omitted_attempts(job);
   for (const Attempt& attempt : job.attempts->earlier) {
     Job then = job;
-    then.attempt = attempt.number;
+    then.attempt = attempt_id(attempt);
     then.starts = static_cast<uint16_t>(omitted + jobs.size() + (attempt.start_ms != 0 ? 1 : 0));
     then.allocs = allocs_of(attempt, fraction_ppm_in(job.spec.gres));
     then.eligible_ms = jobs.empty() ? job.submit_ms : jobs.back().end_ms;
@@ -90,6 +90,7 @@ std::vector<Job> earlier_attempts(const Job& job) {
     then.ended_by = 0;
     then.usage = attempt.usage;
     AttemptLog log;
+    log.skipped_ids = attempt.skipped_ids;
     log.stop = attempt.stop;
     log.suspended_ms = attempt.suspended_ms;
     log.first_failure = attempt.first_failure;

@@ -120,6 +120,7 @@ int Connector::join(Index* revision) {
   if (options_.devices) options_.devices(&host);
   Join join{Role::kWorker, host, options_.instance, 0};
   join.short_leases = true;
+  join.lease_expired = supervisor_->has_lease_expired();
   // Another cluster may have other attempts with these numbers.
   const uint64_t last_id = has_joined_ ? joined_cluster_id_ : guard_.cluster_id_at_start();
   if (last_id == guard_.cluster_id()) join.results = supervisor_->results();

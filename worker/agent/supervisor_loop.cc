@@ -131,6 +131,11 @@ bool SupervisorLoop::has_lost_contact() const {
   return !inputs_.empty() && std::holds_alternative<ContactLost>(inputs_.front());
 }
 
+bool SupervisorLoop::has_lease_expired() const {
+  const absl::MutexLock lock(&mutex_);
+  return supervision_.has_lease_expired();
+}
+
 std::string SupervisorLoop::fault() const {
   const absl::MutexLock lock(&mutex_);
   if (stall_ == Stall::kNone) return fault_;

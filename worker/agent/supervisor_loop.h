@@ -60,6 +60,7 @@ class SupervisorLoop : private Supervision::Daemon {
   bool silent() const;
   // Why this host can start no jobs now; "": it can.
   std::string fault() const;
+  bool has_lease_expired() const;
   // Attempts that have not ended, also of jobs whose script runs on another host, and of
   // jobs that have been posted but not yet handled.
   std::vector<Key> alive() const;

@@ -112,9 +112,8 @@ class Supervision {
   // Whether its launch waits, perhaps for a join or a lease. It has no shepherd yet.
   bool is_deferred(Key key) const { return deferred_keys_.count(key) != 0; }
   // Whether the attempt waits for the host's lease to be renewed.
-  bool is_paused(const LocalJob& job) const {
-    return job.leased && clocks_->boot_ms() >= leases_.lease().until_ms;
-  }
+  bool is_paused(const LocalJob& job) const { return job.leased && has_lease_expired(); }
+  bool has_lease_expired() const { return clocks_->boot_ms() >= leases_.lease().until_ms; }
 
  private:
   struct Track {           // what has been seen of an attempt's shepherd

@@ -24,6 +24,7 @@
 #include "common/base/unique_fd.h"
 #include "model/codes/worker.h"
 #include "model/stream/open_mode.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/host_names.h"
 #include "submission/sheet/output_names.h"
 #include "worker/common/polled_limits.h"
@@ -444,7 +445,7 @@ std::vector<std::string> job_environment(const ShepherdSpec& spec, const std::st
   for (const std::string& host : hosts) list += (list.empty() ? "" : ",") + host;
   env.push_back("XCE_NODELIST=" + list);
   if (spec.cluster_id != 0) env.push_back("XCE_CLUSTER_ID=" + std::to_string(spec.cluster_id));
-  env.push_back("XCE_ATTEMPT=" + std::to_string(step ? step->attempt : job.attempt));
+  env.push_back("XCE_ATTEMPT=" + std::to_string(own_attempt_number(job)));
   if (!job.attempts->checkpoint.empty())
     env.push_back("XCE_CHECKPOINT=" + job.attempts->checkpoint);
   env.push_back(std::string(kMarkVariable) + "=" + job_dir);

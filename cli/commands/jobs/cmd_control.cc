@@ -27,6 +27,7 @@
 #include "model/text/no_limit.h"
 #include "model/text/words.h"
 #include "model/types/gpu_fractions.h"
+#include "model/types/pauses.h"
 
 namespace xce::cli {
 namespace {
@@ -65,7 +66,9 @@ constexpr Verb kVerbs[] = {
      "  xce release --restored --all-users   the jobs that a restore has held"},
     {"suspend", JobAction::kSuspend, "Suspending", "pause running jobs; they keep their memory",
      "  xce suspend 17"},
-    {"resume", JobAction::kResume, "Resuming", "resume suspended jobs", "  xce resume 17"},
+    {"resume", JobAction::kResume, "Resuming", "resume suspended jobs",
+     "  xce resume 17\n"
+     "  xce resume --restored --all-users   the jobs that a restore has suspended"},
     {"requeue", JobAction::kRequeue, "Requeued", "run jobs again, with the script as it was submitted",
      "  xce requeue 17\n"
      "  xce requeue 20 --state failed              the failed tasks of an array\n"
@@ -185,7 +188,9 @@ absl::StatusOr<Selection> select(Session& session, const Connection& connection,
                    options.refs.empty() ? search(session, filter, options.causes, requeues)
                                         : records_of(session, out.found, filter, options.causes));
   if (options.restored) {
-    const auto is_other = [](const Job& job) {
+    const auto is_other = [&verb](const Job& job) {
+      if (verb.action == JobAction::kResume)
+        return !job.attempts->may_be_replaced || !is_paused(job) || job.admin_suspend;
       return job.state != JobState::kHeld || !job.reason.is(code::kRestoredHeld);
     };
     records.erase(std::remove_if(records.begin(), records.end(), is_other), records.end());
@@ -493,6 +498,9 @@ void register_control(Registry* registry) {
     if (verb.action == JobAction::kRelease)
       app->add_flag("--restored", options.restored,
                     "only jobs that are held because the cluster was restored from a backup");
+    if (verb.action == JobAction::kResume)
+      app->add_flag("--restored", options.restored,
+                    "only jobs that are suspended because the cluster was restored from a backup");
     if (verb.action == JobAction::kModify) continue;
     add_filter(app, &options.filter);
     app->add_flag("--all-users", options.all_users, "apply the filters to all users' jobs");

@@ -13,6 +13,7 @@
 #include "frontend/session/follower.h"
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/job_output.h"
 #include "model/text/words.h"
 
@@ -114,7 +115,7 @@ absl::StatusOr<int> show_tasks(Session& session, const std::vector<Job>& tasks,
                             "attempts can be shown once it has started"));
     }
     if (!has_output(task) && !failed_to_start(task)) continue;
-    if (task.attempt < options.attempt) continue;
+    if (attempt_number(task) < options.attempt) continue;
     any = true;
     print(absl::StrCat("==> ", id_of(task), " <==\n"));
     const absl::Status status = show_output(session, task, options, &gone);

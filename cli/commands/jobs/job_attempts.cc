@@ -11,6 +11,7 @@
 #include "common/base/status_macros.h"
 #include "frontend/text/labels.h"
 #include "model/text/words.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/attempts.h"
 #include "model/types/host_names.h"
 #include "model/types/pauses.h"
@@ -65,7 +66,7 @@ struct StepSummary {
     std::reverse(hosts.begin(), hosts.end());  // the records are read newest first
     const bool ended = is_ended(worst.state);
     return {absl::StrCat(worst.spec.step->number),
-            absl::StrCat(worst.spec.step->attempt),
+            absl::StrCat(attempt_number(*worst.spec.step)),
             absl::StrCat(first_id(worst)),
             worst.spec.name,
             Cell(name_of(worst.state), colour_of(worst.state)),

@@ -21,12 +21,20 @@ constexpr char kForeignWorkerRemedy[] =
 
 std::string foreign_worker_key(ConnId conn) { return absl::StrCat("foreign-worker/", conn); }
 
-// Whether a job of another cluster asks for a step of itself, and would get one of the job that has
-// the same ID here. Only a restored attempt can have started under another cluster ID, and only
-// under that of a cluster which led to this one.
-bool is_foreign_step(const state::State& state, const Request& request, uint64_t cluster_id) {
-  const auto* const spec = std::get_if<JobSpec>(&std::get<Op>(request.what));
-  if (spec == nullptr || !spec->step || spec->step->job != request.origin_job ||
+// Whether the operation is a step, a checkpoint or a progress report of this job.
+bool is_for_attempt_of(const Op& op, JobId job) {
+  if (const auto* const spec = std::get_if<JobSpec>(&op))
+    return spec->step && spec->step->job == job;
+  const auto* const control = std::get_if<JobControl>(&op);
+  return control != nullptr && control->ids.size() == 1 && control->ids.front() == job &&
+         (control->action == JobAction::kCheckpoint || control->action == JobAction::kProgress);
+}
+
+// Whether an attempt of another cluster would be taken for the one that has the same job ID and
+// number here. Only a restored attempt can have started under another cluster ID, and only under
+// that of a cluster which led to this one.
+bool is_foreign_attempt(const state::State& state, const Request& request, uint64_t cluster_id) {
+  if (!is_for_attempt_of(std::get<Op>(request.what), request.origin_job) ||
       request.origin_cluster_id == 0 || request.origin_cluster_id == cluster_id)
     return false;
   // A restore before 0.6 did not mark its attempts.
@@ -56,7 +64,7 @@ CodedText foreign_write_refusal(const state::State& state, const consensus::Repl
   const auto* const join = std::get_if<Join>(&std::get<Op>(request.what));
   if (join == nullptr) {
     if (request.origin_job != 0 &&
-        is_foreign_step(state, request, public_cluster_id(state, replica)))
+        is_foreign_attempt(state, request, public_cluster_id(state, replica)))
       return code::kOriginAttemptGivenUp(request.origin_attempt, request.origin_job);
     // It was first sent to a cluster with a longer log, which may have applied it.
     const bool is_from_elsewhere = request.resent && request.op_seq != 0 &&

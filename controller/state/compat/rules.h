@@ -270,7 +270,8 @@ inline constexpr Rule kSkipAtPlacement{kVersion08};
 inline constexpr Rule kCancelAtLimit{kVersion08};
 // Against the limit on bytes, a dependency counts as the memory that it takes (limit_table.h).
 inline constexpr Rule kDependencyMemory{kVersion08};
-// A job that could not start is tried on another host (failed_launches.h).
+// A job that could not start is tried on another host (failed_launches.h). Attempt numbers omit
+// such tries (model/types/attempt_numbers.h).
 inline constexpr Rule kFailedLaunches{kVersion08};
 // An attempt with a lease may be paused, so it is never assumed to have reached its time limit.
 inline constexpr Rule kPausingLeases{kVersion08};

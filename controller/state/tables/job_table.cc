@@ -9,6 +9,7 @@
 #include "model/accounting/inheritance.h"
 #include "common/base/check.h"
 #include "model/fit/parts.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/attempts.h"
 #include "model/types/gpu_devices.h"
 #include "model/types/job_queues.h"
@@ -208,7 +209,7 @@ size_t JobTable::bytes_of(const Job& job) {
   constexpr size_t kAttemptBytes = 256;
   const std::vector<Attempt>& earlier = job.attempts->earlier;
   const bool recorded =
-      !earlier.empty() && !job.allocs.empty() && earlier.back().number == job.attempt;
+      !earlier.empty() && !job.allocs.empty() && attempt_id(earlier.back()) == job.attempt;
   const size_t attempts = std::clamp<size_t>(earlier.size() - (recorded ? 1 : 0),
                                              kMaxDetailedAttempts, kMaxEarlierAttempts - 1);
   return encoded_bytes(job.spec, true) - sheet_bytes_of(job) + encoded_bytes(job.allocs) +

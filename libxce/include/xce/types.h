@@ -243,7 +243,7 @@ typedef struct {
   xce_job_state_t state;
   xce_desired_t desired;
   uint32_t kill_signal;
-  uint32_t attempt; /* the latest attempt; 0: never assigned to a host */
+  uint32_t attempt; /* the ID of its latest placement, which can exceed XCE_ATTEMPT; 0: none */
   uint32_t starts;
   const xce_alloc_t* allocs;
   size_t nallocs;

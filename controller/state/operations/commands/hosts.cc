@@ -15,6 +15,7 @@
 #include "controller/state/operations/jobs/attempts/lost_hosts.h"
 #include "controller/state/operations/jobs/attempts/moves.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
+#include "controller/state/operations/jobs/attempts/replaced_attempts.h"
 #include "controller/state/operations/jobs/attempts/unfenced.h"
 #include "controller/state/operations/jobs/steps/steps.h"
 #include "controller/state/operations/site/charges.h"
@@ -200,6 +201,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   host->joined_ms = context.now_ms;
   bring_up(context, *host);
   for (const Report& report : join.results) correct_assumed_end(context, name, report);
+  suspend_replaceable_attempts(context, join);
   Result result;
   result.epoch = follow_reboot(context, *host, join, new_boot);
   result.revision = context.index;

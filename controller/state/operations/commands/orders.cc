@@ -44,6 +44,10 @@ Verdict resume(const Request& request, const Tasks& of) {
   if (of.job.desired == Desired::kRun && of.job.state != JobState::kSuspended) return unchanged();
   if (Verdict no = check_admin_suspend(request, of); no.status) return no;
   Job& job = own(request, of);
+  if (job.attempts->may_be_replaced) {
+    end_pause(request.context, job, request.context.now_ms);
+    edit_attempts(job, [](AttemptLog& log) { log.may_be_replaced = false; });
+  }
   if (job.admin_suspend) {
     const int64_t now_ms = request.context.now_ms;
     end_pause(request.context, job, now_ms);

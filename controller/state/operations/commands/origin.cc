@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "model/codes/jobs.h"
+#include "model/types/attempt_numbers.h"
 
 namespace xce::state {
 
@@ -14,10 +15,11 @@ Result check_origin(const Tables& tables, const Command& command) {
   if (job == nullptr && command.origin_job != 0 && command.origin_job < tables.jobs.next_id())
     return refuse(code::kOriginAttemptGivenUp(attempt, command.origin_job));
   if (job == nullptr || job->spec.step || job->spec.user != command.who.user) return {};
-  if (attempt == job->attempt && has_hosts(job->state)) return {};
-  if (attempt > job->attempt && job->restores == 0) return {};  // otherwise the lost cluster's
+  const uint32_t newest = attempt_number(*job);
+  if (attempt == newest && has_hosts(job->state)) return {};
+  if (attempt > newest && job->restores == 0) return {};  // otherwise the lost cluster's
   // The last write of an attempt that ended normally may arrive after the report of that end.
-  const bool replaced = attempt != job->attempt || job->allocs.empty();
+  const bool replaced = attempt != newest || job->allocs.empty();
   if (!replaced && job->state != JobState::kLost && !job->attempts->unfenced) return {};
   return refuse(replaced ? code::kOriginAttemptReplaced(attempt, command.origin_job)
                          : code::kOriginAttemptGivenUp(attempt, command.origin_job));

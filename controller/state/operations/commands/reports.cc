@@ -290,7 +290,7 @@ void apply_report(ApplyContext& context, const std::string& host, const Report& 
       const JobState from = stopped ? JobState::kRunning : JobState::kSuspended;
       if (job.state != from) return;
       context.tables.jobs.set_state(job, stopped ? JobState::kSuspended : JobState::kRunning);
-      job.reason = message_of(context, report);
+      if (!job.attempts->may_be_replaced) job.reason = message_of(context, report);
       context.touch(job);
       return start_steps(context, job);
     }

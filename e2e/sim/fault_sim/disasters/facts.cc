@@ -25,6 +25,7 @@ bool JobFacts::alive() const {
 }
 
 void OpenRequest::count_for(JobFacts* facts, uint64_t now) const {
+  if (action == JobAction::kResume) return;
   if (action != JobAction::kRelease && signal == 0) facts->asked_to_stop = true;
   if (action != JobAction::kKill) facts->asked_to_run = now;
   if (signal != 0) ++facts->signals_sent;

@@ -40,7 +40,8 @@ struct Execution {
 // One attempt. Its number alone does not identify it, because two clusters may use the same one.
 struct Placement {
   JobId job = 0;
-  uint32_t number = 0;
+  uint32_t number = 0;  // its ID
+  uint32_t count = 0;   // its XCE_ATTEMPT
   uint64_t cluster_id = 0;
   JobSpec spec;
   std::vector<std::string> hosts;
@@ -77,6 +78,12 @@ struct OpenRequest {
   // Notes what the request may do to a job with its ID.
   void count_for(JobFacts* facts, uint64_t now) const;
 };
+
+// Whether a restore has suspended the job or step until a user resumes it.
+inline bool awaits_resume(const Job& record) {
+  return record.attempts->may_be_replaced && record.desired == Desired::kSuspend &&
+         has_hosts(record.state);
+}
 
 struct Facts {
   using Key = std::pair<std::string, JobId>;  // the name and the ID

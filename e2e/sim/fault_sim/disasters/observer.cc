@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "model/types/attempt_numbers.h"
 #include "model/types/gpu_fractions.h"
 
 namespace xce::sim::disasters {
@@ -120,6 +121,7 @@ void note_placement(Scene& scene, const Cluster& cluster, const Entry& entry, co
   Placement& placement = facts.placements.emplace_back();
   placement.job = job.id;
   placement.number = job.attempt;
+  placement.count = attempt_number(job);
   placement.cluster_id = cluster.state().lineage().cluster_id;
   placement.spec = job.spec;
   placement.hosts = job.allocs.hosts();

@@ -50,7 +50,19 @@ void check_overlap(Scene& scene, const Placement& placement) {
   }
 }
 
+void check_continuation(Scene& scene, const Placement& placement) {
+  check_overlap(scene, placement);
+  const JobFacts& job = scene.facts.jobs.at({placement.spec.name, placement.job});
+  if (job.asked_to_stop) return;  // it may use its grace period
+  for (const Placement& later : job.placements)
+    if (later.placed > placement.placed && later.script() != nullptr && later.script()->completed)
+      scene.findings.broken(Rule::kCompletedJob, placement.name(), " continues although attempt ",
+                            later.number, " has completed");
+}
+
 void check_pause(Scene& scene, const Placement& placement) {
+  const Job* const job = scene.cluster->state().job(placement.job);
+  if (job != nullptr && awaits_resume(*job)) return;
   if (placement.spec.requeue &&
       (placement.disowned || placement.lost_host || may_have_lost_lease(scene)))
     return;

@@ -10,6 +10,7 @@ namespace xce::sim::disasters {
 void check_start(Scene& scene, const Placement& placement, const Execution& execution);
 // An execution of the placement starts or continues.
 void check_overlap(Scene& scene, const Placement& placement);
+void check_continuation(Scene& scene, const Placement& placement);
 // An execution of the placement gets SIGSTOP.
 void check_pause(Scene& scene, const Placement& placement);
 // The execution gets its first SIGTERM or SIGKILL.

@@ -25,7 +25,7 @@ class JobProgram final : public Program {
         process_(&scene.world, &host->clock(),
                  {{"XCE_JOB_ID", absl::StrCat(placement.job)},
                   {"XCE_CLUSTER_ID", absl::StrCat(placement.cluster_id)},
-                  {"XCE_ATTEMPT", absl::StrCat(placement.number)}}) {
+                  {"XCE_ATTEMPT", absl::StrCat(placement.count)}}) {
     tell("starts");
     process_.spawn([this] { run(); });
   }
@@ -49,7 +49,7 @@ class JobProgram final : public Program {
     const uint64_t now = scene_.world.now();
     if (!stopped) execution_.paused_for += now - execution_.paused_at;
     execution_.paused_at = stopped ? now : kNever;
-    stopped ? check_pause(scene_, placement_) : check_overlap(scene_, placement_);
+    stopped ? check_pause(scene_, placement_) : check_continuation(scene_, placement_);
   }
 
   void killed(bool power_lost) override {

@@ -93,6 +93,18 @@ int control(Scene& scene, Identity who, JobId id, JobAction action, uint32_t sig
   return status;
 }
 
+// As the manual says: the job is killed if it has run again since the backup.
+void settle_suspended_job(Scene& scene, const Job& job) {
+  const Placement* const own = scene.facts.placement_of(job);
+  bool has_run = false;
+  for (const Placement& other : scene.facts.of(job).placements) {
+    if (own == nullptr || other.placed <= own->placed) continue;
+    if (other.alive()) return;
+    has_run = true;
+  }
+  control(scene, administrator(), job.id, has_run ? JobAction::kKill : JobAction::kResume);
+}
+
 // A copy, because the record changes while a request is under way.
 template <typename Suits>
 std::optional<Job> choose_job(Scene& scene, Random& random, const Suits& suits) {
@@ -272,6 +284,7 @@ void release_restored_jobs(Scene& scene, Random& random) {
   const Cluster* const cluster = scene.cluster;
   for (const Job& job : jobs_in(*cluster)) {
     if (scene.cluster != cluster) return;
+    if (awaits_resume(job) && !job.spec.step) settle_suspended_job(scene, job);
     if (job.state != JobState::kHeld || !job.reason.is(code::kRestoredHeld)) continue;
     const JobFacts& facts = scene.facts.of(job);
     const bool has_run = !facts.placements.empty() && facts.placements.back().forgotten != kNever;
@@ -295,6 +308,8 @@ void close_site(Scene& scene) {
     for (const Job& job : jobs_in(*scene.cluster)) {
       if (!job.spec.options->calendar.empty())
         control(scene, administrator(), job.id, JobAction::kKill);
+      else if (awaits_resume(job) && !job.spec.step)
+        settle_suspended_job(scene, job);
       else if (job.state == JobState::kHeld && !scene.facts.of(job).alive())
         control(scene, administrator(), job.id, JobAction::kRelease);
     }

@@ -98,7 +98,7 @@ void Waits::check() {
 }
 
 void Waits::check_running(const Job& job) {
-  if (has_absent_worker(scene_, job)) return;
+  if (has_absent_worker(scene_, job) || awaits_resume(job)) return;
   const Placement* const placement = scene_.facts.placement_of(job);
   if (placement != nullptr)
     for (const Execution& execution : placement->executions)

@@ -47,7 +47,8 @@ struct Execution {
 
 struct AttemptFacts {
   JobId job = 0;
-  uint32_t number = 0;
+  uint32_t number = 0;  // its ID
+  uint32_t count = 0;   // its XCE_ATTEMPT
   JobSpec spec;
   std::vector<std::string> hosts;
   std::map<std::string, std::string> gpus;  // the host of each card, by UUID
@@ -92,6 +93,8 @@ struct JobFacts {
   uint64_t changed = 0;  // when it last became pending, or a request changed it
   // Orders that were accepted and have not been lifted.
   bool user_hold = false, admin_hold = false, admin_suspension = false, admin_kill = false;
+  uint32_t given_back = 0;        // placements whose launch failed
+  std::vector<int> signals_owed;  // those that the last one got
   bool has_steps = false;         // in any attempt so far
   bool released_early = false;    // by a user, while it waited for its previous run
   bool touched_by_admin = false;  // who is exempt from most rules of admission

@@ -5,6 +5,7 @@
 #include "e2e/sim/fault_sim/system/job_maker.h"
 #include "e2e/sim/fault_sim/system/requests.h"
 #include "e2e/sim/fault_sim/system/signal_checks.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/job_queues.h"
 #include "xce/errnox.h"
 
@@ -108,7 +109,7 @@ std::string choose_report(Caller& caller, JobControl* control) {
   constexpr JobAction kReports[] = {JobAction::kCheckpoint, JobAction::kProgress,
                                     JobAction::kTaskFailed};
   const Job* const job = caller.scene.state.job(caller.job);
-  const uint32_t newest = job == nullptr ? 1 : std::max(1U, job->attempt);
+  const uint32_t newest = job == nullptr ? 1 : std::max(1U, attempt_number(*job));
   control->action = one_of(caller.random, kReports);
   control->attempt = static_cast<uint32_t>(caller.random.between(1, newest));
   if (control->action == JobAction::kCheckpoint)

@@ -13,6 +13,8 @@
 #include "e2e/sim/fault_sim/system/signal_checks.h"
 #include "model/accounting/inheritance.h"
 #include "model/codes/gpu_usage.h"
+#include "model/types/attempt_numbers.h"
+#include "model/types/attempts.h"
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"
 #include "model/types/reservation.h"
@@ -222,7 +224,7 @@ void LogObserver::accepted_control(const Command& command, const JobControl& con
     scene_.findings.broken(Rule::kPermission, who.user, " changed job ", id, " of another user");
   const AttemptFacts* const attempt = job.open_attempt();
   if (control.action == JobAction::kCheckpoint &&
-      (attempt == nullptr || attempt->number != control.attempt))
+      (attempt == nullptr || attempt->count != control.attempt))
     scene_.findings.broken(Rule::kStaleWrite, "attempt ", control.attempt, " of job ", id,
                            " stores a checkpoint although it is not running");
   if (control.modify.account.get() == kUnknownAccount && result.count != 0 &&
@@ -293,6 +295,9 @@ void LogObserver::placed(const Dispatch& dispatch) {
   AttemptFacts& attempt = it->second;
   attempt.job = dispatch.job;
   attempt.number = dispatch.attempt;
+  attempt.count = dispatch.attempt - job.given_back;
+  attempt.signals_sent = std::exchange(job.signals_owed, {});
+  attempt.signalled = !attempt.signals_sent.empty();
   attempt.spec = scene_.state.job(dispatch.job)->spec;
   attempt.placed = scene_.world.now();
   attempt.shortest_limit_s = attempt.longest_limit_s = attempt.spec.time_limit_s;
@@ -336,6 +341,7 @@ void LogObserver::job_changed(const Job& record) {
   if (is_ended(before.state) && !is_ended(record.state) && !requeued)
     scene_.findings.broken(Rule::kUnaskedRestart, "job ", record.id, " was ", name_of(before.state),
                            ", and is ", name_of(record.state), " although nobody requeued it");
+  if (is_ended(record.state)) job.signals_owed.clear();
   if (is_ended(record.state) && record.state != JobState::kKilled) job.admin_hold = false;
   if (record.state == JobState::kPending && (is_new || before.state != record.state)) {
     job.changed = scene_.world.now();
@@ -371,6 +377,11 @@ void LogObserver::attempt_changed(JobFacts& job, AttemptFacts& attempt) {
     return;
   }
   attempt.released = now;
+  if (const std::vector<Attempt> all = attempts_of(record);
+      all.empty() || attempt_id(all.back()) != attempt.number) {
+    ++job.given_back;
+    job.signals_owed = attempt.signals_sent;
+  }
   changes_.released.push_back(&attempt);
   // If the same entry requeued the job, that may have been after its end.
   const bool undone = job.admin_kill || (job.admin_suspension && attempt.requeued);

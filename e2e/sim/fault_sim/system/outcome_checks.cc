@@ -8,6 +8,7 @@
 #include "e2e/sim/fault_sim/system/gpu_checks.h"
 #include "e2e/sim/fault_sim/system/signal_checks.h"
 #include "model/fit/parts.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/attempts.h"
 #include "model/types/host_names.h"
 
@@ -169,7 +170,7 @@ bool wants_restart(const AttemptFacts& attempt, const Attempt& recorded, uint32_
 size_t lost_attempts(const Job& job) {
   const std::vector<Attempt> all = attempts_of(job);
   return std::count_if(all.begin(), all.end(), [&job](const Attempt& each) {
-    return each.number > job.attempts->checkpoint_attempt &&
+    return attempt_id(each) > job.attempts->checkpoint_attempt &&
            (each.state == JobState::kLost || each.why == Why::kHung);
   });
 }
@@ -212,7 +213,8 @@ void check_preemptions(Scene& scene, const Job& job) {
   const std::vector<Attempt>& recorded = job.attempts->earlier;
   const auto& attempts = scene.history.jobs.at(job.id).attempts;
   const size_t in_vain = std::count_if(recorded.begin(), recorded.end(), [&](const Attempt& each) {
-    return each.stop == StopCause::kPreempted && attempts.at(each.number).placed > last_start;
+    return each.stop == StopCause::kPreempted &&
+           attempts.at(attempt_id(each)).placed > last_start;
   });
   if (in_vain > kMostInVain)
     scene.findings.broken(Rule::kPreemption, "job ", job.id, " was preempted ", in_vain,
@@ -288,7 +290,7 @@ void check_recovery_time(Scene& scene, const AttemptFacts& attempt, const Job& j
 
 void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
   const std::vector<Attempt> all = attempts_of(job);
-  if (all.empty() || all.back().number != attempt.number) {  // its host gave it back
+  if (all.empty() || attempt_id(all.back()) != attempt.number) {  // its host gave it back
     if (attempt.script() != nullptr)
       scene.findings.broken(Rule::kResult, attempt.name(), " ran, but has no record");
     return;

@@ -12,6 +12,7 @@
 #include "e2e/sim/fault_sim/system/requests.h"
 #include "e2e/sim/fault_sim/system/signal_checks.h"
 #include "e2e/sim/fault_sim/system/srun.h"
+#include "model/types/attempt_numbers.h"
 
 namespace xce::sim {
 namespace {
@@ -33,7 +34,7 @@ class JobProgram final : public Program {
         random_(behaviour_.work * 1000 + execution.record * 31 + attempt.number),
         process_(&scene.world, &host->clock(),
                  {{"XCE_JOB_ID", absl::StrCat(attempt.job)},
-                  {"XCE_ATTEMPT", absl::StrCat(attempt.number)}}) {
+                  {"XCE_ATTEMPT", absl::StrCat(attempt.count)}}) {
     execution_.hangs = behaviour_.hangs && !scene_.peace && !execution_.is_step;
     if (!execution_.is_step && !random_.one_in(3))
       execution_.crash = [this] { process_.spawn([this] { finish(kGpuFailedExitCode); }); };
@@ -102,7 +103,7 @@ class JobProgram final : public Program {
   }
 
   void send(EventKind kind, Sender sender) {
-    if (attempt_.number > kAttemptsWithRequests || scene_.peace) return;
+    if (attempt_.count > kAttemptsWithRequests || scene_.peace) return;
     command([&](Caller& caller) { tell("sent: " + send_request(caller, kind, sender)); });
   }
 
@@ -167,7 +168,7 @@ class JobProgram final : public Program {
     if (behaviour_.request) process_.spawn([this] { send(*behaviour_.request, Sender::kJob); });
     while (execution_.hangs && !over()) Process::sleep(1000 * kSecond);
     work(half);
-    finish(attempt_.number <= behaviour_.failing_attempts ? 1 : 0);
+    finish(attempt_.count <= behaviour_.failing_attempts ? 1 : 0);
   }
 
   void run_step() {
@@ -220,6 +221,9 @@ std::unique_ptr<Program> Programs::execute(const Job& job, ComputeHost* host, Ex
         scene_.findings.broken(Rule::kEpilog, attempt.name(), " starts on ", host->name(),
                                ", which has rebooted since its prolog");
   }
+  if (own_attempt_number(job) != attempt.count)
+    scene_.findings.broken(Rule::kResult, attempt.name(), " has the XCE_ATTEMPT ",
+                           own_attempt_number(job), " instead of ", attempt.count);
   Execution& execution = attempt.executions.emplace_back();
   execution.record = job.id;
   execution.host = host->name();
@@ -231,7 +235,7 @@ std::unique_ptr<Program> Programs::execute(const Job& job, ComputeHost* host, Ex
   check_opened_gpus(scene_, attempt, job, execution);
   if (step == nullptr) {
     ++scene_.report.attempts;
-    if (attempt.number > 1) ++scene_.report.restarts;
+    if (attempt.count > 1) ++scene_.report.restarts;
   }
   scene_.on_moment(step == nullptr ? Moment::kStarted : Moment::kStepStarted, id);
   return std::make_unique<JobProgram>(scene_, checks_, attempt, execution, host, std::move(exit));

@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "controller/state/operations/jobs/attempts/attempt_log.h"
+#include "model/types/attempt_numbers.h"
 
 namespace xce::state {
 
@@ -28,7 +29,7 @@ void keep_assumption(const Job& ended, Job& job) {
 
 void note_refused_write(Tables& tables, JobId id, uint32_t attempt) {
   const Job* const job = tables.jobs.find(id);
-  if (job != nullptr && job->attempts->assumed_ms != 0 && job->attempt == attempt)
+  if (job != nullptr && job->attempts->assumed_ms != 0 && attempt_number(*job) == attempt)
     edit_attempts(tables.jobs.at(job->id), [](AttemptLog& log) { log.disturbed = true; });
 }
 

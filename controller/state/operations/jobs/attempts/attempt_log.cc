@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string>
 
 #include "model/codes/reasons.h"
 #include "model/types/precedence.h"
@@ -25,7 +26,20 @@ bool is_out_of_time(const Job& job) {
          job.reason.is(code::kBeingKilledTimeLimit);
 }
 
+void skip_attempt_ids(const Tables& tables, Job& job, uint32_t count) {
+  if (count != 0 && tables.follows(rule::kFailedLaunches))
+    edit_attempts(job, [count](AttemptLog& log) { log.skipped_ids += count; });
+}
+
 void begin_attempt(ApplyContext& context, Job& job) {
+  // An older worker would give the job its attempt's ID in XCE_ATTEMPT.
+  const auto has_older_worker = [&context](const Alloc& alloc) {
+    const std::string& release = context.tables.hosts.find(alloc.host)->attrs.version;
+    return !rule::kFailedLaunches.holds_at(version_of(release));
+  };
+  if (job.attempts->skipped_ids != 0 &&
+      std::any_of(job.allocs.begin(), job.allocs.end(), has_older_worker))
+    edit_attempts(job, [](AttemptLog& log) { log.skipped_ids = 0; });
   if (!job.attempts->avoided.empty()) context.tables.jobs.set_avoided(job, {});
   if (job.attempts->assumed_ms != 0) clear_attempt(job);
   job.by_verdict = context.tables.follows(rule::kVerdicts) && knows_verdicts(context.tables, job);
@@ -68,6 +82,7 @@ void clear_attempt(Job& job) {
     log.lease_ms = log.notice_s = 0;
     log.restored_ms = 0;
     log.restored_signals = 0;
+    log.may_be_replaced = false;
     log.pending_signals.clear();
     log.assumed_ms = 0;
     log.assumed_allocs.clear();

@@ -2,6 +2,7 @@
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPTS_ATTEMPT_LOG_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPTS_ATTEMPT_LOG_H_
 
+#include <cstdint>
 #include <utility>
 
 #include "controller/state/tables/tables.h"
@@ -25,6 +26,8 @@ bool knows_verdicts(const Tables& tables, const Job& job);
 // script has ended, because they have limits too, and the script can start new ones.
 bool is_out_of_time(const Job& job);
 
+// The last `count` attempt IDs of the job belong to no attempt that has run in this cluster.
+void skip_attempt_ids(const Tables& tables, Job& job, uint32_t count);
 // The job has just been given hosts.
 void begin_attempt(ApplyContext& context, Job& job);
 // Call after a requeue or a preemption. Slurm treats these as a new submission, so a job from a

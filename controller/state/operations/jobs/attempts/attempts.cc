@@ -31,6 +31,7 @@
 #include "model/codes/restores.h"
 #include "model/codes/steps.h"
 #include "model/codes/worker.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/attempts.h"
 #include "model/types/cpu_time.h"
 #include "model/types/gpu_devices.h"
@@ -518,9 +519,9 @@ Result control_attempt(ApplyContext& context, const Command& command, const JobC
     return refuse(denial_for_job(context.tables, absl::StrCat(id),
                                  code::kCheckpointNeedsJobOwner(id, found->spec.user)));
   if (found->spec.step) return refuse(code::kCheckpointForStep(id, found->spec.step->job));
-  if (!has_hosts(found->state) || found->attempt != control.attempt)
-    return refuse(
-        code::kAttemptNotRunning(control.attempt, id, name_of(found->state), found->attempt));
+  const uint32_t current = internal ? found->attempt : attempt_number(*found);
+  if (!has_hosts(found->state) || current != control.attempt)
+    return refuse(code::kAttemptNotRunning(control.attempt, id, name_of(found->state), current));
   Job& job = context.tables.jobs.at(id);
   if (control.action == JobAction::kCheckpoint) {
     if (Result r = store_checkpoint(context, job, control.checkpoint); r.status) return r;

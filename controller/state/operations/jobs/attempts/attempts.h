@@ -46,7 +46,7 @@ void add_script_usage(const Tables& tables, Job& job, const Usage& usage);
 void add_step_usage(ApplyContext& context, const Job& step);
 
 // JobAction::kCheckpoint, kProgress, kConfirmHosts and kHung. Refuses with E_XCE_STALE unless the
-// named attempt has hosts now.
+// named attempt has hosts now. A job names it by its number, and the primary by its ID.
 bool is_about_attempt(JobAction action);
 Result control_attempt(ApplyContext& context, const Command& command, const JobControl& control);
 

@@ -7,6 +7,7 @@
 #include "controller/state/operations/jobs/attempts/attempt_log.h"
 #include "controller/state/operations/jobs/attempts/stopping.h"
 #include "model/codes/gpu_usage.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/gpu_series.h"
 #include "model/types/host_names.h"
 
@@ -58,9 +59,9 @@ void add_to_previous(Job& job, const Report& report) {
   });
 }
 
-bool was_previous_attempt_on(const Job& job, uint32_t number, const std::string& host) {
+bool was_previous_attempt_on(const Job& job, uint32_t id, const std::string& host) {
   const std::vector<Attempt>& earlier = job.attempts->earlier;
-  if (earlier.empty() || earlier.back().number != number) return false;
+  if (earlier.empty() || attempt_id(earlier.back()) != id) return false;
   const auto hosts = HostNames::parse(earlier.back().hosts);
   return hosts.ok() && hosts->contains(host);
 }

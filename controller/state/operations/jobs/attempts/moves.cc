@@ -23,6 +23,7 @@
 #include "model/codes/reasons.h"
 #include "model/codes/steps.h"
 #include "model/fit/parts.h"
+#include "model/types/attempt_numbers.h"
 
 namespace xce::state {
 namespace {
@@ -68,7 +69,9 @@ void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
   context.tables.count_progress(job.allocs.size());
   hold_racks(context.tables, job);
   jobs.set_state(job, JobState::kStarting);
-  job.attempt += 1 + kRestoreAttempts * std::exchange(job.restores, 0);
+  const uint32_t skipped = kRestoreAttempts * std::exchange(job.restores, 0);
+  job.attempt += 1 + skipped;
+  skip_attempt_ids(context.tables, job, skipped);
   if (context.tables.follows(rule::kChargeFromPlacement)) job.placed_ms = context.now_ms;
   if (context.tables.follows(rule::kOneBehavior)) job.slurm_rules = true;  // see upgrade_0_8.h
   job.desired = Desired::kRun;
@@ -76,8 +79,10 @@ void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
   job.reason.clear();
   job.why = Why::kNone;
   job.ended_by = job.steps = 0;
-  job.signals = job.signal = 0;
-  job.signal_to = SignalTo::kAll;
+  if (job.attempts->pending_signals.empty()) {  // otherwise see give_back()
+    job.signals = job.signal = 0;
+    job.signal_to = SignalTo::kAll;
+  }
   begin_attempt(context, job);
   list_hosts_for_site(context.tables, job);
   start_charge(context, job);
@@ -203,7 +208,11 @@ void give_back(ApplyContext& context, Job& job, CodedText reason) {
   if (context.tables.follows(rule::kLedger))
     charge_attempt(context, job, JobState::kLost, context.now_ms);
   release_hosts(context, job);
+  std::vector<uint32_t> signals = job.attempts->pending_signals;
   wait_again(context, job, std::move(reason));
+  skip_attempt_ids(context.tables, job, 1);
+  if (!signals.empty())
+    edit_attempts(job, [&signals](AttemptLog& log) { log.pending_signals = std::move(signals); });
   admit_or_hold(context, job, Route::kRestart);
   if (job.state == JobState::kPending) job.eligible_ms = eligible_ms;  // it keeps its place
 }
@@ -232,7 +241,10 @@ void wait_again(ApplyContext& context, Job& job, CodedText reason) {
   job.stdout_file.clear();
   job.stderr_file.clear();
   // Before 0.8, a restore left it to this to skip the numbers that the lost cluster may have used.
-  if (is_restored(job) && job.restores == 0) job.attempt += kRestoreAttempts;
+  if (is_restored(job) && job.restores == 0) {
+    job.attempt += kRestoreAttempts;
+    skip_attempt_ids(context.tables, job, kRestoreAttempts);
+  }
   clear_attempt(job);
   context.touch(job);
 }

@@ -22,7 +22,8 @@ void wait_again(ApplyContext& context, Job& job,
 // The job's attempt is no more, and nobody knows what became of it: LOST, or PENDING for jobs that
 // are requeued (they asked for it, or a person has), or KILLED when that was wanted.
 void lose_job(ApplyContext& context, Job& job, int64_t end_ms, const CodedText& reason);
-// A job that was dispatched and not started waits again, as if it had never been dispatched.
+// A job that was dispatched and not started waits again, as if it had never been dispatched. Its
+// next launch gets the same attempt number, and the signals that were sent to this one.
 void give_back(ApplyContext& context, Job& job, CodedText reason);
 
 }  // namespace xce::state

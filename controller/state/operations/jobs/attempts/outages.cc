@@ -11,6 +11,7 @@
 #include "controller/state/operations/jobs/attempts/reasons.h"
 #include "controller/state/operations/jobs/attempts/stopping.h"
 #include "model/codes/reasons.h"
+#include "model/types/attempt_numbers.h"
 
 namespace xce::state {
 namespace {
@@ -29,7 +30,7 @@ void count_loss(ApplyContext& context, Host& host, const Job& job) {
   std::vector<HostLoss>& losses = host.losses;
   if (!losses.empty() && host.unreachable_ms != 0 && losses.back().time_ms >= host.unreachable_ms)
     return;
-  losses.push_back({std::max(context.now_ms, host.unreachable_ms), job.id, job.attempt});
+  losses.push_back({std::max(context.now_ms, host.unreachable_ms), job.id, attempt_number(job)});
   while (losses.size() > kMaxDrainAfter || losses.front().time_ms < context.now_ms - kLossWindowMs)
     losses.erase(losses.begin());
   context.touch(host);

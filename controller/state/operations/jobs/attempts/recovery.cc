@@ -11,6 +11,7 @@
 #include "model/accounting/budget.h"
 #include "model/codes/jobs.h"
 #include "model/codes/reasons.h"
+#include "model/types/attempt_numbers.h"
 
 namespace xce::state {
 namespace {
@@ -54,7 +55,7 @@ uint32_t fruitless_starts(const Job& job) {
 uint32_t lost_attempts(const Job& job) {
   const AttemptLog& log = job.attempts;
   const auto counts = [&log](const Attempt& attempt) {
-    return attempt.number > log.checkpoint_attempt &&
+    return attempt_id(attempt) > log.checkpoint_attempt &&
            (attempt.state == JobState::kLost || attempt.why == Why::kHung);
   };
   return static_cast<uint32_t>(std::count_if(log.earlier.begin(), log.earlier.end(), counts)) +

@@ -80,6 +80,20 @@ TEST_F(PendingSignals, DoNotReachTheNextAttempt) {
   EXPECT_EQ(pending(id), "");
 }
 
+TEST_F(PendingSignals, FollowALaunchToAnotherHost) {
+  const JobId id = run(alice(), a_job()).job;
+  dispatch(plan(id, {"n1"}));
+  for (const uint32_t signal : {12, 10}) EXPECT_EQ(send(id, signal), 0);
+  Report failure = report("n1", NotifyKind::kFail, id);
+  failure.outcome = JobState::kFailed;
+  failure.why = Why::kLaunch;
+  notify("n1", {failure});
+  ASSERT_EQ(job(id).state, JobState::kPending);
+  start_again(id, {"n2"});
+  EXPECT_EQ(send(id, 1), 0);
+  EXPECT_EQ(pending(id), "1:12 2:10 3:1 ");
+}
+
 TEST_F(PendingSignals, OnlySigkillEndsAWaitingJob) {
   const JobId id = run(alice(), a_job()).job;
   EXPECT_EQ(send(id, SIGUSR1), E_XCE_INVALID);

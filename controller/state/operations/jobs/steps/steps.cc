@@ -22,6 +22,7 @@
 #include "model/codes/steps.h"
 #include "model/container/container_options.h"
 #include "model/fit/parts.h"
+#include "model/types/attempt_numbers.h"
 #include "model/types/host_names.h"
 #include "model/types/packed_step.h"
 #include "model/types/pauses.h"
@@ -130,6 +131,7 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
   step.host_addresses = job.attempts->job_hosts->addresses;
   step.own_time_limit_s = context.tables.follows(rule::kOwnStepLimits) ? spec.time_limit_s : 0;
   step.attempt = job.attempt;
+  step.skipped_ids = job.attempts->skipped_ids;
   step.array_id = job.array_id;
   step.array_index = job.array_index;
   JobBody body;
@@ -332,9 +334,9 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
     return refuse(
         denial_for_job(tables, absl::StrCat(id), code::kStepNeedsJobOwner(id, job->spec.user)));
   if (job->spec.step) return refuse(code::kStepInsideStep(id, job->spec.step->job));
-  const uint32_t attempt = spec.step->attempt;
-  if (tables.follows(rule::kAttempts) && attempt != 0 && attempt != job->attempt)
-    return refuse(code::kStepAttemptStale(attempt, id, job->attempt));
+  const uint32_t attempt = spec.step->attempt;  // a request has the number, not the ID
+  if (tables.follows(rule::kAttempts) && attempt != 0 && attempt != attempt_number(*job))
+    return refuse(code::kStepAttemptStale(attempt, id, attempt_number(*job)));
   if (job->state == JobState::kStarting) return refuse(code::kStepJobStarting(id));
   if (job->state != JobState::kRunning)
     return refuse(code::kStepJobNotRunning(id, name_of(job->state)));
