@@ -18,6 +18,7 @@
 #include "common/base/detached.h"
 #include "common/base/user_database.h"
 #include "worker/agent/clock.h"
+#include "worker/agent/group_directory.h"
 
 namespace xce::worker {
 namespace {
@@ -68,6 +69,8 @@ absl::StatusOr<UserOnHost> from_entry(uint32_t uid, uint32_t gid,
     user.home = found->home;
     user.shell = found->shell;
     if (!find_groups(user.name, found->gid, &user.groups)) return failed("groups", errno);
+    static auto& directory = *new GroupDirectory(GroupDirectory::system_sources());
+    if (!directory.has_answered(found->gid, user.groups)) return failed("groups", ENOENT);
     // A user gets only the groups that this host knows, whatever a peer claims. A job with
     // another group is refused (job_store.h).
     if (std::count(user.groups.begin(), user.groups.end(), gid) == 0)
