@@ -509,7 +509,9 @@ void Gateway::take_answer(const Answer& answer) {
   if (answer.status == 0 && is_write(answer.ask)) crash_point("answer.before");
   if (std::holds_alternative<HelloReply>(answer.body) && is_crowded(*connection)) {
     Answer marked = answer;
-    std::get<HelloReply>(marked.body).crowded = true;
+    HelloReply& hello = std::get<HelloReply>(marked.body);
+    hello.crowded = true;
+    hello.poll_ms = poll_slots_.book(uv_hrtime() / 1'000'000);
     return send(connection, encode_answer(marked, connection->recipient));
   }
   send(connection, encode_answer(answer, connection->recipient));

@@ -28,6 +28,7 @@
 #include "controller/client_port/health.h"
 #include "controller/client_port/http_server.h"
 #include "controller/client_port/mailbox.h"
+#include "controller/client_port/poll_slots.h"
 #include "controller/client_port/push_backlog.h"
 #include "controller/client_port/warning_limit.h"
 #include "controller/service/answer.h"
@@ -142,6 +143,7 @@ class Gateway : private ConnectionOwner {
   std::map<std::string, Address> by_address_;
   size_t clients_ = 0, users_ = 0;  // that have said hello
   Budgets budgets_;
+  PollSlots poll_slots_;
   WarningLimit warnings_;
   uint64_t next_shortage_report_ms_ = 0;
   uint64_t refused_connections_ = 0, refused_requests_ = 0;

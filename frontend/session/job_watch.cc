@@ -91,11 +91,12 @@ std::vector<JobId> JobWatch::await_poll(const std::vector<JobId>& ids, long long
     return ids;
   }
   const long long end = steady_ms() + timeout_ms;
+  const uint32_t asked_ms = client::poll_pause_ms(ctx_);
   while (true) {
     const long long now = steady_ms();
     std::unique_lock<std::mutex> lock(mutex_);
     if (now >= pace_.due_ms()) {
-      pace_.polled(now);
+      pace_.polled(now, asked_ms);
       return ids;
     }
     if (std::exchange(woken_, false) || interrupted() != 0 || now >= end) return {};

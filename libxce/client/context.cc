@@ -420,8 +420,8 @@ std::string Context::slurm_release() {
   return look([](const Engine& engine) { return engine.slurm_release(); });
 }
 
-bool Context::crowded() {
-  return look([](const Engine& engine) { return engine.crowded(); });
+uint32_t Context::poll_ms() {
+  return look([](const Engine& engine) { return engine.poll_ms(); });
 }
 
 std::string Context::stats_json() {

@@ -109,7 +109,7 @@ class Context {
   std::string current_master();
   std::string slurm_release();  // see HelloReply
   std::string cluster_name();   // the same
-  bool crowded();               // the same
+  uint32_t poll_ms();           // the same
   std::string stats_json();
   const uint64_t* client_id() const { return client_id_; }
   const char* name() const { return config_.name; }

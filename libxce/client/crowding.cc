@@ -4,7 +4,9 @@
 
 namespace xce::client {
 
-bool is_crowded(xcecli_ctx_t ctx) { return ctx->crowded(); }
+bool is_crowded(xcecli_ctx_t ctx) { return poll_pause_ms(ctx) != 0; }
+
+uint32_t poll_pause_ms(xcecli_ctx_t ctx) { return ctx->poll_ms(); }
 
 void hang_up(xcecli_ctx_t ctx) {
   Operation operation;

@@ -328,7 +328,7 @@ void Engine::received(ConnectionId id, const ReplyHeader& reply, int64_t now_ms)
     if (reply.seq == kHelloSeq && reply.status == 0) {
       slurm_release_ = reply.slurm_release;
       cluster_name_ = reply.cluster_name;
-      crowded_ = reply.crowded;
+      poll_ms_ = reply.poll_ms;
     }
     if (reply.seq == kHelloSeq || !spares_planned_) {
       learn(reply.members);  // they may have changed

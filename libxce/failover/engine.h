@@ -101,7 +101,7 @@ struct ReplyHeader {
   bool is_older = false;     // that release, than this client's
   std::string slurm_release = {};  // of hello
   std::string cluster_name = {};   // of hello
-  bool crowded = false;            // of hello
+  uint32_t poll_ms = 0;            // of hello; 0: the primary is not crowded
 };
 
 struct CallResult {
@@ -192,7 +192,7 @@ class Engine {
   // As the last primary reported it in its HelloReply; "" before the first connection.
   const std::string& slurm_release() const { return slurm_release_; }
   const std::string& cluster_name() const { return cluster_name_; }
-  bool crowded() const { return crowded_; }
+  uint32_t poll_ms() const { return poll_ms_; }
   // Before it hands in a reply on a spare, the driver checks that it would still accept that
   // controller's certificate. If not, it closes the connection and calls closed().
   bool is_spare(ConnectionId connection) const { return spares_.address_of(connection) != nullptr; }
@@ -311,7 +311,7 @@ class Engine {
 
   const std::vector<Address> candidates_;
   std::string slurm_release_, cluster_name_;
-  bool crowded_ = false;
+  uint32_t poll_ms_ = 0;
   const FailoverConfig config_;
   const std::function<double()> random_;
   int64_t now_ms_ = 0, last_tick_ms_ = 0;

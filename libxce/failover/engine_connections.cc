@@ -124,7 +124,7 @@ void Engine::hello_answered(ConnectionId id, const Target& target, const ReplyHe
   link_.is_older = reply.is_older;
   slurm_release_ = reply.slurm_release;
   cluster_name_ = reply.cluster_name;
-  crowded_ = reply.crowded;
+  poll_ms_ = reply.poll_ms;
   spares_.remove(id, /*refused=*/false, now_ms_);
   plan_spares();
   hook_call_ = *waiting_.begin();

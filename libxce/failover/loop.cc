@@ -57,7 +57,7 @@ ReplyHeader read_reply(wire::Reply::Reader from) {
     }
     reply.slurm_release = hello.getSlurmRelease().cStr();
     reply.cluster_name = hello.getClusterName().cStr();
-    reply.crowded = hello.getCrowded();
+    reply.poll_ms = hello.getPollMs();
     for (const auto node : hello.getMembers())
       if (node.getPort() != 0 && node.getHost().size() > 0)
         reply.members.push_back({node.getHost().cStr(), node.getPort()});
