@@ -220,11 +220,14 @@ struct LoadedState : consensus::StateMachine::Restored {
 };
 }  // namespace
 
+bool Daemon::has_audit_log_in(const std::string& directory) const {
+  return options_.audit.path.rfind(directory + "/", 0) == 0;
+}
+
 absl::Status Daemon::open(const std::string& data_dir) {
   const std::string history = data_dir + "/history";
   // Only an audit log outside the directory can outlast the data that it is about.
-  const bool starts_over =
-      options_.audit.path.rfind(data_dir + "/", 0) != 0 && access(history.c_str(), F_OK) != 0;
+  const bool starts_over = !has_audit_log_in(data_dir) && access(history.c_str(), F_OK) != 0;
   const absl::Status status = audit_.open(starts_over);
   return status.ok() ? history_.open(history) : status;
 }
@@ -352,10 +355,10 @@ void Daemon::on_disk_measured() {
   const disk::Space space{found.f_blocks * found.f_bsize, found.f_bavail * found.f_bsize};
   if (space.total_bytes == 0) return;  // the file system does not report its size
   const uint64_t needed_bytes = disk::needed_bytes(space, state_.job_bytes());
-  const uint64_t history_bytes = history_.bytes();
-  peak_history_bytes_ = std::max(peak_history_bytes_, history_bytes);
   history_.set_room(
-      disk::history_room_bytes(space, needed_bytes, history_bytes, peak_history_bytes_));
+      disk::history_room_bytes(space, needed_bytes, history_.bytes(), history_.peak_bytes()));
+  if (has_audit_log_in(options_.consensus.data_dir))
+    audit_.set_room(disk::audit_room_bytes(space), /*may_grow=*/space.free_bytes >= needed_bytes);
   service_.report_disk({space.free_bytes, needed_bytes, history_.take_displaced_until_ms()});
 }
 

@@ -109,6 +109,7 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   void try_disk();
   void measure_disk();
   void on_disk_measured();
+  bool has_audit_log_in(const std::string& directory) const;
 
   const DaemonOptions options_;
   uv_loop_t loop_;
@@ -135,7 +136,6 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   uv_work_t trial_;   // writes to a disk that has failed
   uv_fs_t statfs_;
   bool measuring_ = false;  // the disk, with statfs_
-  uint64_t peak_history_bytes_ = 0;
   TelemetryBoard board_;
   bool started_ = false;
   bool stopping_ = false;     // asked to

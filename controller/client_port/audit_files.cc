@@ -179,7 +179,7 @@ void AuditFiles::Series::rotate(int files) {
 }
 
 AuditFiles::AuditFiles(const std::string& path, uint64_t file_bytes, int files)
-    : file_bytes_(file_bytes), files_(files) {
+    : max_file_bytes_(file_bytes), files_(files) {
   main_.path = path;
   kept_.path = path + ".kept";
   main_.generation = kept_.generation = absl::ToUnixMicros(absl::Now());
@@ -220,8 +220,31 @@ bool AuditFiles::is_full(const Series& series, size_t more_bytes) const {
   return series.size != 0 && series.size + more_bytes > file_bytes_;
 }
 
+void AuditFiles::set_room(uint64_t bytes, bool may_grow) {
+  file_bytes_ = std::min(max_file_bytes_, bytes / (2 * static_cast<uint64_t>(files_)));
+  spare_bytes_ = may_grow ? std::nullopt : std::optional(spare_bytes_.value_or(0));
+}
+
+// As in a rotation, the lines of other users are kept, so the kept series is the last to go.
+uint64_t AuditFiles::delete_oldest_file() {
+  for (const Series* const series : {&main_, &kept_}) {
+    for (int age = files_ - 1; age > 0; --age) {
+      const UniqueFd oldest = open_to_read(series->name(age));
+      if (!oldest.valid()) continue;
+      if (series == &main_) keep_lines_of_others(oldest.get()).IgnoreError();
+      return unlink(series->name(age).c_str()) == 0 ? size_of(oldest.get()) : 0;
+    }
+  }
+  return 0;
+}
+
 absl::Status AuditFiles::append(const std::string& lines) {
   if (is_full(main_, lines.size())) rotate();
+  if (spare_bytes_) {
+    *spare_bytes_ -= static_cast<int64_t>(lines.size());
+    const uint64_t freed = *spare_bytes_ < 0 ? delete_oldest_file() : 0;
+    *spare_bytes_ += static_cast<int64_t>(freed);
+  }
   return main_.write(lines);
 }
 
@@ -266,6 +289,7 @@ absl::Status AuditFiles::keep_lines_of_others(int fd) {
     if (lines.empty()) continue;
     absl::Status status = kept_.fd.get() < 0 ? kept_.open() : absl::OkStatus();
     if (status.ok() && is_full(kept_, lines.size())) kept_.rotate(files_);
+    if (spare_bytes_) *spare_bytes_ -= static_cast<int64_t>(lines.size());
     if (status.ok()) status = kept_.write(std::exchange(lines, {}));
     if (!status.ok()) return status;
   }

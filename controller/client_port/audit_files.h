@@ -6,6 +6,7 @@
 #define XCE_CONTROLLER_CLIENT_PORT_AUDIT_FILES_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -26,6 +27,9 @@ class AuditFiles {
   // Opens the path again if another program, such as logrotate, has moved or truncated the file.
   // Returns whether it did. All cursors are then invalid.
   absl::StatusOr<bool> reopen_if_moved();
+  // Makes the next files smaller, so that both series fit into `bytes`. Without `may_grow`, the
+  // oldest files are deleted to make room for new lines.
+  void set_room(uint64_t bytes, bool may_grow);
   // Appends whole lines, all or none.
   absl::Status append(const std::string& lines);
   absl::Status sync();
@@ -51,11 +55,14 @@ class AuditFiles {
 
   bool is_full(const Series& series, size_t more_bytes) const;
   void rotate();
+  uint64_t delete_oldest_file();  // returns its size; 0: there is none
   std::string largest_user() const;  // in the newest file
   absl::Status keep_lines_of_others(int fd);
 
-  const uint64_t file_bytes_;
+  const uint64_t max_file_bytes_;
   const int files_;
+  uint64_t file_bytes_ = max_file_bytes_;
+  std::optional<int64_t> spare_bytes_;  // while the files may not grow: what deletions have freed
   Series main_, kept_;
   UniqueFd deleted_;  // the file that was deleted last, for searches that are in it
 };

@@ -169,6 +169,12 @@ void AuditLog::restored(Index index, int64_t time_ms) {
   });
 }
 
+void AuditLog::set_room(uint64_t bytes, bool may_grow) {
+  if (std::exchange(room_, {bytes, may_grow}) == std::pair(bytes, may_grow)) return;
+  const std::lock_guard<std::mutex> lock(mutex_);
+  post(0, 0, [this, bytes, may_grow] { files_->set_room(bytes, may_grow); });
+}
+
 void AuditLog::flush_to(Index index) {
   const std::lock_guard<std::mutex> lock(mutex_);
   post(index, 0, [this, index, time_ms = newest_time_ms_] {

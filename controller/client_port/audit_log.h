@@ -54,6 +54,8 @@ class AuditLog final : public Auditor {
   void noted(const AuditNote& note) override;
   bool search(AuditQuery query, std::string after, std::function<void(AuditPage)> done) override;
   void restored(Index index, int64_t time_ms) override;
+  // As in AuditFiles.
+  void set_room(uint64_t bytes, bool may_grow);
   // Asks that everything up to `index` gets safe on the disk; and how far that has come.
   void flush_to(Index index);
   Index flushed_index() const { return options_.path.empty() ? UINT64_MAX : flushed_.load(); }
@@ -86,6 +88,7 @@ class AuditLog final : public Auditor {
   std::atomic<Index> flushed_{0};
 
   // The consensus thread's.
+  std::pair<uint64_t, bool> room_;  // of the last set_room()
   Index opened_at_ = 0;         // the file had the lines of all entries before this one
   int64_t opened_time_ms_ = 0;  // and none of them is later than this
   int64_t newest_time_ms_ = 0;  // of the newest entry, whether or not it has lines

@@ -1,8 +1,8 @@
 // Keeps a controller's disk from filling up. PURE.
 //
 // The controller needs free space for its next snapshots and for the log between them. As the disk
-// fills, the history shrinks first. If that is not enough, the users with the most job data cannot
-// submit, because every snapshot holds that data again.
+// fills, the history shrinks first. If that is not enough, the audit log stops growing, and the
+// users with the most job data cannot submit, because every snapshot holds that data again.
 #ifndef XCE_CONTROLLER_DISK_DISK_BUDGET_H_
 #define XCE_CONTROLLER_DISK_DISK_BUDGET_H_
 
@@ -25,6 +25,9 @@ uint64_t needed_bytes(const Space& space, uint64_t job_bytes);
 // back, so the history keeps at least half of `peak_bytes`, the largest size that it has had.
 uint64_t history_room_bytes(const Space& space, uint64_t needed, uint64_t history_bytes,
                             uint64_t peak_bytes);
+
+// How large the audit log may become, if it is on this disk.
+inline uint64_t audit_room_bytes(const Space& space) { return space.total_bytes / 10; }
 
 // Those who cannot submit while only `free` of `needed` is free; both have the same unit. At first
 // these are the users with at least half as much as the heaviest. That share falls to 0 as the free

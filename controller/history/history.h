@@ -69,6 +69,7 @@ class History final : public Archive {
   // As in Store. If the history is larger than the room, it shrinks without waiting for new rows.
   void set_room(uint64_t bytes);
   uint64_t bytes() const { return store_ == nullptr ? 0 : store_->bytes(); }
+  uint64_t peak_bytes() const { return store_ == nullptr ? 0 : store_->peak_bytes(); }
   int64_t take_displaced_until_ms() {
     return store_ == nullptr ? 0 : store_->take_displaced_until_ms();
   }

@@ -26,6 +26,7 @@ namespace xce::history {
 // kTimes comes before kIndex, because every release exports the keys from kIndex on.
 inline constexpr char kTimes = 'e', kIndex = 'i', kShare = 'u', kDeleted = 'v';
 inline constexpr char kTimesPositionKey[] = "e", kWrittenKey[] = "written";
+inline constexpr char kPeakBytesKey[] = "written_peak_bytes";
 
 inline std::string with_id(std::string key, JobId id) {
   for (int shift = 56; shift >= 0; shift -= 8) key.push_back(static_cast<char>(id >> shift));

@@ -145,5 +145,23 @@ TEST_F(RetentionTest, TheLimitOnJobsIsReportedToo) {
   EXPECT_EQ(store_->take_displaced_until_ms(), 0);
 }
 
+TEST_F(RetentionTest, ItsLargestSizeIsKnownAfterARestart) {
+  open();
+  std::vector<Row> rows;
+  for (JobId n = 1; n <= 100; ++n) {
+    Job job = ended_job(n * kBodyRange);
+    job.spec.comment = noise(16384);
+    rows.push_back(row(1, std::move(job)));
+  }
+  ASSERT_TRUE(store_->write(rows, 1).ok());
+  open();
+  const uint64_t peak_bytes = store_->bytes();
+  store_->set_room(peak_bytes / 2);
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(store_->write({}, 1).ok());
+  open();
+  EXPECT_LT(store_->bytes(), peak_bytes);
+  EXPECT_GE(store_->peak_bytes(), peak_bytes);
+}
+
 }  // namespace
 }  // namespace xce::history

@@ -291,6 +291,8 @@ absl::Status Store::load() {
     if (written == 0) return failed("read", "the stored log position is invalid");
     written_ = written;
   }
+  if (db_->Get(rocksdb::ReadOptions(), kPeakBytesKey, &value).ok())
+    stored_peak_bytes_ = departed_of(value);
   std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(rocksdb::ReadOptions()));
   it->SeekForPrev(index_key(kNoId));
   if (in_index(*it)) highest_ = id_of(*it);
@@ -341,6 +343,12 @@ absl::Status Store::write(const std::vector<Row>& rows, Index upto) {
   StoredTimes::set_position(upto, &batch);
   RETURN_IF_ERROR(put(&batch));
   written_ = upto;
+  RETURN_IF_ERROR(measure());
+  if (bytes_ > stored_peak_bytes_) {
+    stored_peak_bytes_ = bytes();
+    batch.Put(kPeakBytesKey, number(stored_peak_bytes_));
+    RETURN_IF_ERROR(put(&batch));
+  }
   RETURN_IF_ERROR(drop_beyond_max_jobs());
   RETURN_IF_ERROR(drop_beyond_max_bytes());
   return check_reads();

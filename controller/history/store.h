@@ -12,6 +12,7 @@
 #ifndef XCE_CONTROLLER_HISTORY_STORE_H_
 #define XCE_CONTROLLER_HISTORY_STORE_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -67,6 +68,8 @@ class Store {
   void set_room(uint64_t bytes) { room_bytes_ = bytes; }
   // About what it takes on the disk, as of the last write.
   uint64_t bytes() const { return bytes_.load(); }
+  // The most that it has ever taken, also before it was last opened.
+  uint64_t peak_bytes() const { return std::max(stored_peak_bytes_.load(), bytes()); }
   // When the last job ended that was deleted for lack of room since the last call; 0: none was.
   int64_t take_displaced_until_ms() { return displaced_until_ms_.exchange(0); }
   // See delete_stored_environments().
@@ -139,7 +142,7 @@ class Store {
 
   const std::string directory_;
   const uint64_t max_jobs_, max_bytes_;
-  std::atomic<uint64_t> room_bytes_{0}, bytes_{0};
+  std::atomic<uint64_t> room_bytes_{0}, bytes_{0}, stored_peak_bytes_{0};
   std::atomic<int64_t> displaced_until_ms_{0};
   std::shared_ptr<ReadGuard> guard_;
   std::unique_ptr<rocksdb::Env> env_;  // with guard_ as its file system

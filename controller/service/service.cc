@@ -319,7 +319,8 @@ void Service::serve(Request request) {
       return;
     default: break;
   }
-  if (request.ask == OpCode::kJobSubmit || request.ask == OpCode::kRunTask) {
+  if ((request.ask == OpCode::kJobSubmit || request.ask == OpCode::kRunTask) &&
+      !is_ordinary_step(std::get<Op>(request.what))) {
     if (!node_.shortage().empty())
       return replies_.fail(request, code::kControllerMemoryLow(node_.shortage()));
     if (const std::string user = state::owner_of(*request.who); disk_guard_.refuses(user))

@@ -1,11 +1,13 @@
 #include "controller/service/admin/disk_guard.h"
 
 #include <utility>
+#include <variant>
 
 #include "absl/strings/numbers.h"
 #include "absl/time/time.h"
 #include "controller/disk/disk_budget.h"
 #include "model/codes/alarms.h"
+#include "model/types/size.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {
@@ -13,8 +15,15 @@ namespace {
 
 constexpr char kSpaceAlarmKey[] = "disk/space", kHistoryAlarmKey[] = "disk/history";
 constexpr uint64_t kHistoryAlarmMs = 86'400'000;
+constexpr size_t kOrdinaryStepBytes = size_t{256} << 10;  // of its command and environment
 
 }  // namespace
+
+bool is_ordinary_step(const Op& op) {
+  const auto* const spec = std::get_if<JobSpec>(&op);
+  return spec != nullptr && spec->step != nullptr &&
+         (spec->body == nullptr || encoded_bytes(*spec->body) <= kOrdinaryStepBytes);
+}
 
 void DiskGuard::update_alarms(const DiskReport& report, uint64_t now_ms) {
   const bool was_short = std::exchange(is_short_, report.free_bytes < report.needed_bytes);

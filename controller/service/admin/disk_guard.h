@@ -11,6 +11,7 @@
 
 #include "controller/service/admin/alarms.h"
 #include "controller/state/state.h"
+#include "model/types/command.h"
 #include "model/types/reply.h"
 
 namespace xce::service {
@@ -20,6 +21,10 @@ struct DiskReport {
   // Since the last report, the full history has deleted jobs that ended up to this time; 0: none.
   int64_t displaced_until_ms = 0;
 };
+
+// Whether this asks for a step of the usual size. No shortage refuses it, because a running job
+// would fail without its steps.
+bool is_ordinary_step(const Op& op);
 
 class DiskGuard {
  public:

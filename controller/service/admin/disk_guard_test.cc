@@ -40,6 +40,15 @@ TEST_F(DiskGuardTest, RefusesTheHeaviestUserWhileSpaceIsShortEvenIfTheJobsHaveEn
   EXPECT_TRUE(alarms.list().empty());
 }
 
+TEST_F(DiskGuardTest, OnlyAStepOfTheUsualSizeIsExempt) {
+  JobSpec spec = a_job();
+  EXPECT_FALSE(service::is_ordinary_step(spec));
+  spec.step = std::make_shared<const Step>(Step{ids[0]});
+  EXPECT_TRUE(service::is_ordinary_step(spec));
+  spec.body = c.state.job(ids[0])->spec.body;
+  EXPECT_FALSE(service::is_ordinary_step(spec));
+}
+
 TEST_F(DiskGuardTest, ThePrimaryProtectsTheDiskOfAStandby) {
   service::Alarms of_standby{2};
   service::DiskGuard(2, &c.state, &of_standby).on_report({90 * kMiB, 100 * kMiB}, {}, 0);
