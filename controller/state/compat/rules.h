@@ -262,7 +262,7 @@ inline constexpr Rule kPendingSignals{kVersion08};
 inline constexpr Rule kOneGracePeriod{kVersion08};
 // A script that ends in a notice of preemption keeps its result, unless a step was signalled.
 inline constexpr Rule kUndisturbedNotice{kVersion08};
-// late_results.h.
+// late_results.h. Also, a requeue waits for a run whose end was only assumed (unfenced.h).
 inline constexpr Rule kLateResults{kVersion08};
 // A restore leaves attempt numbers as they are, and the next placement skips (Job::restores).
 inline constexpr Rule kSkipAtPlacement{kVersion08};

@@ -104,8 +104,7 @@ Verdict release(const Request& request, const Tasks& of) {
   if (is_ended(of.job.state) || (!waits && !held)) return refused(of, code::kJobNotHeld);
   if (of.job.admin_hold && !is_administrator(request))
     return refused(code::kJobHeldByAdmin(label(of)));
-  const bool awaits_itself = of.job.attempts->predecessor == of.first;
-  if (!held && (awaits_itself || !tables.jobs.steps_of(of.first).empty()))
+  if (!held && (awaits_lost_steps(of.job) || !tables.jobs.steps_of(of.first).empty()))
     return refused(of, code::kEarlierStepsStillEnding);
   JobSpec spec = of.job.spec;
   if (waits)
@@ -164,6 +163,8 @@ Verdict requeue_ended(const Request& request, const Tasks& of) {
   wait_again(request.context, job, request.reason(code::kRequeuedByUser));
   lose_place(tables, job, /*on_request=*/!tables.keeps(job, KeptMeaning::kPlaceAfterEnd));
   tables.jobs.set_spec(job, std::move(spec));
+  if (request.follows(rule::kLateResults) && tables.unfenced.has(job.id))
+    await_predecessor(request.context, job, job.id);
   return changed();
 }
 

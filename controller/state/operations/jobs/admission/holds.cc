@@ -14,7 +14,7 @@ namespace {
 
 CodedText wait_reason(const Job& job) {
   const JobId predecessor = job.attempts->predecessor;
-  if (predecessor == 0 || predecessor == job.id) return code::kWaitingForEarlierSteps();
+  if (predecessor == 0 || awaits_lost_steps(job)) return code::kWaitingForEarlierSteps();
   return code::kWaitingForPredecessor(predecessor);
 }
 

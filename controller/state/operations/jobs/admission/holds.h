@@ -29,6 +29,10 @@ void apply_holds_after_attempt(ApplyContext& context, Job& job, CodedText reason
 
 // Lets a waiting job of one task wait for the job `predecessor`.
 void await_predecessor(ApplyContext& context, Job& job, JobId predecessor);
+// Whether a --no-kill job waits for the steps that its last attempt has left on a lost host.
+inline bool awaits_lost_steps(const Job& job) {
+  return job.attempts->predecessor == job.id && job.spec.recovery->no_kill;
+}
 // Whether a step of the job is alive, or a part of it is unfenced.
 bool may_still_run(const Tables& tables, JobId job);
 // Ends the waits for those of ApplyContext::awaited that cannot run any more. Runs after each command.

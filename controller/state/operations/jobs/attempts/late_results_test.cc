@@ -97,6 +97,20 @@ TEST_F(LateResults, UndoNeitherARequeueNorARestart) {
   EXPECT_EQ(state_after(requeued, JobState::kCompleted), JobState::kPending);
 }
 
+TEST_F(LateResults, ARequeueWaitsForTheRealEndUnlessItIsReleased) {
+  const JobId id = start(a_job(), {"n1"}), released = start(a_job(), {"n1"});
+  lose();
+  const Report real_end = result(id, JobState::kKilled);
+  for (const JobId each : {id, released}) {
+    ASSERT_EQ(order(alice(), JobAction::kRequeue, each), 0);
+    EXPECT_EQ(job(each).state, JobState::kHeld);
+  }
+  ASSERT_EQ(order(alice(), JobAction::kRelease, released), 0);
+  EXPECT_EQ(job(released).state, JobState::kPending);
+  notify("n1", {real_end});
+  EXPECT_EQ(job(id).state, JobState::kPending);
+}
+
 TEST_F(LateResults, AScriptThatOutlivedItsStepsDoesNotComplete) {
   const JobId before = start(a_job()), after = start(a_job()), alone = start(a_job());
   start_step(before);
