@@ -113,6 +113,7 @@ void BareMajorities::demand_progress(const Ids& survivors) {
   if (world_->is_wrong()) return;
   const std::shared_ptr<const bool> written = writer_->write_once();
   demand("commit no write", [&written] { return *written; });
+  if (*written && survivors.size() < machines_.size()) ++checked_;
   for (const auto& machine : machines_) machine->start();
 }
 

@@ -27,6 +27,8 @@ class BareMajorities {
   void check_each_after_failed_elections();
   // One majority, after the primary has sent a step of this change to only some of the others.
   void check_one_during(consensus::MemberChange::Action action);
+  // How many majorities have elected a primary and committed a write.
+  uint64_t checked() const { return checked_; }
 
  private:
   using Ids = std::set<HostId>;
@@ -48,6 +50,7 @@ class BareMajorities {
   Admin* const admin_;
   User* const writer_;
   Random random_;
+  uint64_t checked_ = 0;
 };
 
 }  // namespace xce::sim

@@ -25,6 +25,7 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kImexChannel, "placements with an IMEX channel")           \
   F(kImexWait, "waits for an IMEX channel")                    \
   F(kTriedElsewhere, "jobs that wait after a failed launch")   \
+  F(kMovedSignal, "signals that follow a failed launch")       \
   F(kRackFault, "faults of a whole rack")                      \
   F(kMaxRacks, "placements of several hosts with --max-racks") \
   F(kSegments, "placements in several segments")               \
@@ -92,6 +93,7 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
 // Only disaster runs reach these.
 #define XCE_DISASTER_SITUATIONS(F)                                 \
   F(kRestore, "first restores of a backup")                        \
+  F(kSuspendedByRestore, "attempts that a restore has suspended")  \
   F(kSecondRestore, "further restores of a backup")                \
   F(kTruncatedBackup, "restores of a truncated backup")            \
   F(kEmptyControllers, "starts of controllers with empty disks")   \

@@ -95,7 +95,7 @@ struct Totals {
     sum.simulated_s += report.simulated_s;
     for (const auto count :
          {&RunReport::events, &RunReport::writes, &RunReport::attempts, &RunReport::restarts,
-          &RunReport::stale_writes, &RunReport::member_changes})
+          &RunReport::stale_writes, &RunReport::member_changes, &RunReport::bare_majorities})
       sum.*count += report.*count;
     for (const auto& [rule, what] : report.broken)
       ++rules.try_emplace(rule, Breaches{0, running, what}).first->second.seeds;
@@ -104,6 +104,7 @@ struct Totals {
   void print_situations() const {
     for (size_t i = 0; i < sum.coverage.situations.size(); ++i)
       std::printf("%7" PRIu64 " %s\n", sum.coverage.situations[i], xce::sim::kSituationNames[i]);
+    std::printf("%7" PRIu64 " bare majorities that made progress\n", sum.bare_majorities);
   }
 
   void print(double took_s) const {

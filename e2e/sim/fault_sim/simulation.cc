@@ -115,6 +115,7 @@ class Simulation {
       for (const auto action : {Change::kAdd, Change::kRemove, Change::kReplace})
         bare.check_one_during(action);
     }
+    report_.bare_majorities = bare.checked();
     heal();
     return report();
   }

@@ -46,6 +46,7 @@ struct RunReport {
   uint64_t member_changes = 0;  // requests that came to an end
   // Answers to a snapshot of an old term that reached its sender after a re-election.
   uint64_t stale_snapshot_answers = 0;
+  uint64_t bare_majorities = 0;  // that made progress while the other controllers were down
   uint64_t successors = 0;    // new primaries that workers followed over a spare connection
   uint64_t attempts = 0;      // that executed
   uint64_t restarts = 0;      // attempts that executed after an earlier one

@@ -84,13 +84,15 @@ TEST_F(SimulationTest, TheFirstSeedsOfEachKindKeepTheGuarantees) {
 
 TEST_F(LongSimulation, KeepsItsPromisesWithManySeeds) {
   uint64_t stale_snapshot_answers = 0;
-  uint64_t successors = 0;
+  uint64_t successors = 0, bare_majorities = 0;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     const RunReport report = simulate_controllers(seed);
     ASSERT_EQ(report.wrong, "") << "again: ./dev stress sim --only controllers --seed " << seed;
     stale_snapshot_answers += report.stale_snapshot_answers;
     successors += report.successors;
+    bare_majorities += report.bare_majorities;
   }
+  EXPECT_GE(bare_majorities, kSeeds) << "too few runs leave only a majority of the controllers";
   EXPECT_GE(successors, at_least(20)) << "too few failovers use a spare connection";
   EXPECT_GE(stale_snapshot_answers, at_least(10))
       << "too few runs answer a snapshot after its sender's re-election";
@@ -111,6 +113,10 @@ TEST_F(LongSimulation, TheWholeSystemKeepsItsGuaranteesUnderEveryOperation) {
   EXPECT_GE(stale_writes, at_least(40));
   EXPECT_GE(scheduler_resumes, kSystemSeeds / 10) << "too few schedulers resume after a failover";
   expect_each_situation(sent, Situation{}, kFirstRoleSituation);
+  for (const Situation common : {Situation::kTriedElsewhere, Situation::kOutlivedLease}) {
+    const auto at = static_cast<size_t>(common);
+    EXPECT_GE(sent.situations[at], kSystemSeeds / 20) << "too few " << kSituationNames[at];
+  }
   sent.operations.insert(wire::Op::POOL_CTRL);  // the next two tests require these
   for (const int op : kAccessOperations) sent.operations.insert(op);
   expect_whole_schema(sent);

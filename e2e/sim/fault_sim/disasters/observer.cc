@@ -141,6 +141,8 @@ void observe_job(Scene& scene, Cluster& cluster, const Entry& entry, const Job& 
                                    " is ", name_of(job.state), " (", job.reason.text(), ")"));
   if (fresh && cluster.is_genuine()) check_new_job(scene, job);
   if (job.spec.step) return;
+  if (awaits_resume(job) && !awaits_resume(before))
+    scene.report.coverage.count(Situation::kSuspendedByRestore);
   JobFacts& facts = scene.facts.of(job);
   if (fresh) facts.created = scene.world.now();
   // A requeue that was delayed can arrive after a whole attempt.

@@ -237,6 +237,9 @@ void LogObserver::accepted_control(const Command& command, const JobControl& con
       result.count != 0 && job.open_attempt() != nullptr)
     job.open_attempt()->signals_sent.push_back(static_cast<int>(control.signal));
   if (is_requeue(control.action)) changes_.requeued.insert(id);
+  if (control.action == JobAction::kRelease &&
+      (job.record.attempts->predecessor == id || changes_.requeued.count(id) != 0))
+    for (auto& [number, earlier] : job.attempts) earlier.overlap_accepted = true;
   if (admin) {
     changes_.by_admin.insert(id);
     job.touched_by_admin = job.touched_by_admin || control.modify_mask != 0;
@@ -298,6 +301,7 @@ void LogObserver::placed(const Dispatch& dispatch) {
   attempt.count = dispatch.attempt - job.given_back;
   attempt.signals_sent = std::exchange(job.signals_owed, {});
   attempt.signalled = !attempt.signals_sent.empty();
+  if (attempt.signalled) scene_.report.coverage.count(Situation::kMovedSignal);
   attempt.spec = scene_.state.job(dispatch.job)->spec;
   attempt.placed = scene_.world.now();
   attempt.shortest_limit_s = attempt.longest_limit_s = attempt.spec.time_limit_s;
@@ -336,8 +340,6 @@ void LogObserver::job_changed(const Job& record) {
       is_ended(record.state) && !record.allocs.empty())
     check_late_result(scene_, job.attempts.rbegin()->second, record);
   const bool requeued = changes_.requeued.count(record.id) != 0;
-  if (requeued && (is_ended(before.state) || (was_open && job.open_attempt() == nullptr)))
-    for (auto& [number, attempt] : job.attempts) attempt.overlap_accepted = true;
   if (is_ended(before.state) && !is_ended(record.state) && !requeued)
     scene_.findings.broken(Rule::kUnaskedRestart, "job ", record.id, " was ", name_of(before.state),
                            ", and is ", name_of(record.state), " although nobody requeued it");

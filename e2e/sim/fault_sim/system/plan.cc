@@ -128,9 +128,18 @@ void add_step_bursts(Random& random, Plan* plan) {
 
 // At a random time, few jobs that can restart would still run when the lease expires.
 void add_long_outage(Random& random, Plan* plan) {
-  if (!plan->setup.has(Feature::kRequeue) || !random.one_in(3)) return;
-  Burst burst{kPlanStart + random.below(3 * kSecond), Moment::kStarted, random.next(), {}};
+  if (!plan->setup.has(Feature::kRequeue) || random.one_in(3)) return;
+  Burst burst{kPlanStart, Moment::kLeasedRunStarted, random.next(), {}};
   burst.events.push_back({0, EventKind::kLongOutage, random.next(), random.below(kSecond)});
+  plan->bursts.push_back(std::move(burst));
+}
+
+// A host fails just as it gets a job, and the job's owner signals it before the launch moves.
+void add_failed_launch(Random& random, Plan* plan) {
+  if (!random.one_in(4)) return;
+  Burst burst{kPlanStart + random.below(3 * kSecond), Moment::kPlaced, random.next(), {}};
+  burst.events.push_back({0, EventKind::kCannotLaunch, random.next(), 0});
+  burst.events.push_back({0, EventKind::kSignal, random.next(), 0});
   plan->bursts.push_back(std::move(burst));
 }
 
@@ -226,6 +235,7 @@ Plan make_plan(Random random, Extra extra) {
                    [](const Burst& a, const Burst& b) { return a.time < b.time; });
   if (extra == Extra::kNone) add_step_bursts(random, &plan);
   add_long_outage(random, &plan);
+  add_failed_launch(random, &plan);
   for (Burst& burst : plan.bursts)
     for (PlannedEvent& event : burst.events) event.number = plan.events++;
   return plan;

@@ -129,7 +129,8 @@ enum class Moment {
   kEnded,
   kHostStarts,
   kHostStops,
-  kStepStarted
+  kStepStarted,
+  kLeasedRunStarted,  // of a script that can restart, and works for longer than the lease
 };
 
 // What most jobs of a run compete for. Without a focus, such jobs rarely meet.

@@ -20,6 +20,13 @@ namespace {
 constexpr uint64_t kSlice = kSecond;  // between two reports of progress
 constexpr uint32_t kAttemptsWithRequests = 2;
 
+// Whether the script would still be running when its lease expires, if no controller answered.
+bool can_outlast_lease(const Setup& setup, const JobSpec& spec) {
+  const uint64_t lease = setup.lease_ms * kMs + kSecond;
+  return spec.requeue && !spec.recovery->expedite && Behaviour::of(setup, spec).work > lease &&
+         (spec.time_limit_s == 0 || spec.time_limit_s * kSecond > lease);
+}
+
 class JobProgram final : public Program {
  public:
   JobProgram(Scene& scene, ExecutionChecks& checks, AttemptFacts& attempt, Execution& execution,
@@ -238,6 +245,8 @@ std::unique_ptr<Program> Programs::execute(const Job& job, ComputeHost* host, Ex
     if (attempt.count > 1) ++scene_.report.restarts;
   }
   scene_.on_moment(step == nullptr ? Moment::kStarted : Moment::kStepStarted, id);
+  if (step == nullptr && can_outlast_lease(scene_.setup, attempt.spec))
+    scene_.on_moment(Moment::kLeasedRunStarted, id);
   return std::make_unique<JobProgram>(scene_, checks_, attempt, execution, host, std::move(exit));
 }
 
