@@ -101,13 +101,24 @@ Message job_message(const Job& job) {
                        job.state != JobState::kCompleted, std::move(details), json_of(job, false)});
 }
 
+bool mails_as_array(const Job& job) {
+  return job.array_id != 0 && (job.spec.options->mail_events & kMailPerTask) == 0;
+}
+
 Message event_message(const Job& job, MailEvent event) {
-  const bool began = event == kMailAtStart, is_array = job.array_id != 0;
+  const bool began = event == kMailAtStart, is_array = mails_as_array(job);
   const std::string details =
       began && !job.allocs.empty() ? detail("Host:      ", job.allocs[0].host) : "";
-  return compose(job, {is_array ? "Array" : "Job", "job", is_array ? job.array_id : job.id,
-                       began ? "began" : "was requeued", false, details, Json::object(),
-                       StrCat(began ? "start-" : "requeue-", job.attempt)});
+  std::string outcome = began ? "began" : "was requeued", kind = began ? "start" : "requeue";
+  if (const int percent = percent_of_time_limit(event); percent != 0) {
+    outcome = StrCat("has used ", percent, "% of its time limit");
+    kind = StrCat("time", percent);
+  } else if (event == kMailAtDeadDependency) {
+    outcome = "has a dependency that can never be met";
+    kind = "dependency";
+  }
+  return compose(job, {is_array ? "Array" : "Job", "job", is_array ? job.array_id : job.id, outcome,
+                       false, details, Json::object(), StrCat(kind, "-", job.attempt)});
 }
 
 Message array_message(const Job& last, const ArraySummary& summary,

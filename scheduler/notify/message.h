@@ -30,7 +30,10 @@ struct Message {
 
 Message job_message(const Job& job);
 
-// The mail for the start or a requeue of a job, or of the array of which it is the first task.
+// Whether the job's notifications are about its whole array.
+bool mails_as_array(const Job& job);
+
+// The mail for an event before the end of a job, or of the array of which it is the first task.
 Message event_message(const Job& job, MailEvent event);
 
 // `last` is the task that ended last, and `tasks` counts the array's tasks by state.

@@ -8,6 +8,7 @@
 #include "common/base/clock.h"
 #include "model/json/json.h"
 #include "model/types/mail_events.h"
+#include "scheduler/notify/due_mail.h"
 #include "scheduler/pipeline/job_pages.h"
 
 namespace xce::sched {
@@ -52,16 +53,9 @@ bool is_same_end(const Job& job, const Delivery& delivery) {
   return is_ended(job.state) && job.end_ms == delivery.end_ms;
 }
 
-// The earliest of the job's notifications that are due.
-Delivery delivery_of(const Job& job) {
-  const uint32_t due = job.attempts->mails_due;
-  const uint32_t event = (due & kMailAtStart) != 0 ? kMailAtStart : due & kMailAtRequeue;
-  return {job.id, job.end_ms, job.spec.user, event};
-}
-
 // Returns nothing if the controllers cannot be asked now.
 std::optional<Message> message_of(client::Link* link, const Job& job, const LogFn& log) {
-  if (job.array_id == 0) return job_message(job);
+  if (!mails_as_array(job)) return job_message(job);
   JobFilter filter;
   filter.array_id = job.array_id;
   filter.limit = kPageRows;
@@ -151,7 +145,10 @@ int Notifier::list_due() {
     ++requested;
     std::vector<Job> page;
     if (pages.next(&page) < 0) break;
-    for (const Job& job : page) queue_.offer(delivery_of(job), monotonic_ms());
+    for (const Job& job : page) {
+      if (std::optional<Delivery> next = due_delivery(job, link_->time_ms()))
+        queue_.offer(*std::move(next), monotonic_ms());
+    }
   }
   return requested;
 }
@@ -279,7 +276,9 @@ std::optional<int64_t> Notifier::acknowledge(Delivery* delivery) {
   if (!job) return kUnreachablePauseMs;
   if (!delivery->acknowledging || !is_ended(job->state) || is_same_end(*job, *delivery))
     return std::nullopt;
-  *delivery = delivery_of(*job);
+  std::optional<Delivery> next = due_delivery(*job, link_->time_ms());
+  if (!next) return std::nullopt;
+  *delivery = *std::move(next);
   return 0;
 }
 

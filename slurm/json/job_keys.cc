@@ -217,9 +217,15 @@ std::optional<double> billing_of(const JobRow& row) {
 
 const char* mail_type_of(const JobOptions& options) {
   if (options.mail.empty()) return "";
-  if ((options.mail_events & kNoMailAtEnd) != 0)
-    return (options.mail_events & kMailAtStart) != 0 ? "BEGIN" : "REQUEUE";
-  return options.notify_failure_only ? "FAIL" : "END";
+  if ((options.mail_events & kNoMailAtEnd) == 0)
+    return options.notify_failure_only ? "FAIL" : "END";
+  for (const auto& [event, name] :
+       {std::pair(kMailAtStart, "BEGIN"), std::pair(kMailAtRequeue, "REQUEUE"),
+        std::pair(kMailAt50Percent, "TIME=50%"), std::pair(kMailAt80Percent, "TIME=80%"),
+        std::pair(kMailAt90Percent, "TIME=90%")}) {
+    if ((options.mail_events & event) != 0) return name;
+  }
+  return "INVALID_DEPENDENCY";
 }
 
 // Slurm has a description for only a few reasons.

@@ -313,7 +313,7 @@ constexpr Row kFileRows[] = {
     {kBatch, {"ignore-pbs", 0, kNo, kHonoured, "IGNORE_PBS", "skip #PBS and #BSUB lines"}},
     {kAll,
      {"mail-type", 0, kNeeded, kHonoured, "",
-      "when to send an email: BEGIN, END, FAIL, REQUEUE or ALL"}},
+      "when to send an email: BEGIN, END, FAIL, TIME_LIMIT_90, ALL and others"}},
     {kAll, {"mail-user", 0, kNeeded, kHonoured, "", "recipient of the email (default: you)"}},
 };
 

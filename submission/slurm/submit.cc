@@ -349,10 +349,16 @@ void settle_mail(Draft& draft) {
   options.notify_failure_only = at_failure && !has("END");
   if (has("BEGIN")) options.mail_events |= kMailAtStart;
   if (has("REQUEUE")) options.mail_events |= kMailAtRequeue;
+  if (has("INVALID_DEPEND")) options.mail_events |= kMailAtDeadDependency;
+  for (const MailEvent event : {kMailAt50Percent, kMailAt80Percent, kMailAt90Percent}) {
+    if (draft.mail_types.count(absl::StrCat("TIME_LIMIT_", percent_of_time_limit(event))) != 0)
+      options.mail_events |= event;
+  }
   if (!at_failure && !has("END")) {
     if (options.mail_events == 0) return options.mail.clear();
     options.mail_events |= kNoMailAtEnd;
   }
+  if (draft.mail_types.count("ARRAY_TASKS") != 0) options.mail_events |= kMailPerTask;
   // Slurm takes any text for an address, such as the "<your address>" of a template.
   if (options.mail.empty() || options.mail.find_first_of("<>[]{}$%; ") != std::string::npos)
     options.mail = draft.around.user;
@@ -532,12 +538,6 @@ absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings&
   if (request.exclusive == layout::Request::kOwnHosts)
     sizes->warnings.emplace_back(
         "the value of --exclusive is ignored; no other job can share the hosts, not even yours");
-
-  for (const char* const type :
-       {"TIME_LIMIT_50", "TIME_LIMIT_80", "TIME_LIMIT_90", "INVALID_DEPEND", "ARRAY_TASKS"}) {
-    if (draft.mail_types.count(type) != 0)
-      sizes->warnings.push_back(absl::StrCat("--mail-type=", type, " has no effect"));
-  }
 
   if (spec.name.empty()) spec.name = program.name;
   const bool batch = !program.script.empty();

@@ -54,11 +54,12 @@ TEST_F(Submit, MailTypesChooseTheEvents) {
   };
   EXPECT_EQ(options("END").mail_events, 0u);
   EXPECT_EQ(options("begin").mail_events, kMailAtStart | kNoMailAtEnd);
-  EXPECT_EQ(options("ALL").mail_events, kMailAtStart | kMailAtRequeue);
+  EXPECT_EQ(options("ALL").mail_events, kMailAtStart | kMailAtRequeue | kMailAtDeadDependency);
   EXPECT_FALSE(options("ALL").notify_failure_only);
   EXPECT_TRUE(options("BEGIN,FAIL").notify_failure_only);
   EXPECT_EQ(options("NONE").mail, "");
-  EXPECT_EQ(ask({{"mail-type", "END,TIME_LIMIT_90"}}).warnings.size(), 1u);
+  EXPECT_EQ(options("END,TIME_LIMIT_90,ARRAY_TASKS").mail_events, kMailAt90Percent | kMailPerTask);
+  EXPECT_EQ(options("ARRAY_TASKS").mail, "");
 }
 
 TEST_F(Submit, EmptyValuesOfATemplateAskForNothing) {

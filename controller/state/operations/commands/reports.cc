@@ -123,7 +123,7 @@ void started(ApplyContext& context, Job& job, const Report& report) {
   if (context.tables.follows(rule::kOrderedTimes)) began_by(job, job.start_ms);
   ++job.starts;
   note_start(context, job);
-  note_mail_event(context.tables.jobs, job, kMailAtStart);
+  note_mail_event(context.tables.jobs, job, kMailAtStart | kTimedMail);
   note_launch(context, job);
   if (job.admin_suspend) begin_pause(context, job);
   if (report.port != 0 && job.spec.options->free_port)

@@ -20,6 +20,7 @@
 #include "controller/state/operations/jobs/admission/several_queues.h"
 #include "controller/state/operations/jobs/admission/start_rules.h"
 #include "controller/state/operations/jobs/attempts/attempts.h"
+#include "controller/state/operations/jobs/attempts/early_mail.h"
 #include "controller/state/operations/jobs/attempts/imex_channels.h"
 #include "controller/state/operations/jobs/attempts/moves.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
@@ -259,6 +260,8 @@ Result set_pend_reasons(ApplyContext& context, const Command& command, const Pen
     Job& record = item.tasks == 0 ? context.tables.jobs.at(waits->id)
                                   : take_out(context, item.job, std::min(item.tasks, behind));
     result.count += record.tasks;
+    if (ends || (item.why == Why::kNeverDependency && record.why != item.why))
+      note_mail_event(context.tables.jobs, record, kMailAtDeadDependency);
     record.why = item.why;
     record.behind_others = item.behind_others;
     if (ends) {

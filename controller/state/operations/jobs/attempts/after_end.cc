@@ -126,9 +126,11 @@ void follow_ends(ApplyContext& context) {
   for (const JobId id : context.followed) {
     const Job& job = jobs.at(id);
     if (!is_ended(job.state)) continue;
-    if (job.spec.options->notifies() && (job.array_id == 0 || (!jobs.notifies_later(job.array_id) &&
-                                                               arrays.insert(job.array_id).second)))
-      set_end_notification(jobs, jobs.at(id), /*is_due=*/true);
+    const bool is_due =
+        job.spec.options->notifies() && (mails_alone(job) || (!jobs.notifies_later(job.array_id) &&
+                                                              arrays.insert(job.array_id).second));
+    if (is_due || (job.attempts->mails_due & kTimedMail) != 0)
+      set_end_notification(jobs, jobs.at(id), is_due);
     if (!job.spec.options->calendar.empty() && !ends_series(context.tables, job))
       add_next(context, job);
   }

@@ -73,6 +73,25 @@ TEST_F(AfterEnd, ARequeueMakesItsMailDue) {
   EXPECT_EQ(state.job(id)->attempts->mails_due, kMailAtRequeue);
 }
 
+TEST_F(AfterEnd, MailAboutTheTimeLimitIsListedOnlyWhileTheJobRuns) {
+  const JobId id =
+      running(with([](JobOptions& o) { o.mail_events = kMailAt90Percent; }, mailing()));
+  EXPECT_EQ(due(state), Ids{id});
+  EXPECT_EQ(state.job(id)->attempts->mails_due, kMailAt90Percent);
+  finish(id);
+  EXPECT_EQ(state.job(id)->attempts->mails_due, 0u);
+  EXPECT_EQ(take(id).count, 1u) << "its end";
+  EXPECT_EQ(due(state), Ids{});
+}
+
+TEST_F(AfterEnd, EachTaskCanHaveItsOwnMail) {
+  JobSpec tasks = with([](JobOptions& o) { o.mail_events = kMailPerTask; }, mailing());
+  tasks.array = std::vector<uint32_t>{0, 1, 2};
+  const JobId array = run(alice(), tasks).job;
+  control(alice(), JobAction::kKill, {array + 1});
+  EXPECT_EQ(due(state), Ids{array + 1});
+}
+
 TEST_F(AfterEnd, ARequeuedJobHasNotEndedAndAnArrayEndsOnce) {
   const JobId id = running(mailing());
   control(alice(), JobAction::kRequeue, {id});

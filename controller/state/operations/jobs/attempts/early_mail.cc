@@ -5,7 +5,7 @@
 namespace xce::state {
 namespace {
 
-constexpr uint32_t kEarlyMail = kMailAtStart | kMailAtRequeue;
+constexpr uint32_t kEarlyMail = kMailAtStart | kMailAtRequeue | kMailAtDeadDependency | kTimedMail;
 // In mails_due, and only beside one of those: the job stays on the list once they are sent.
 constexpr uint32_t kEndIsDue = 4;
 
@@ -22,15 +22,20 @@ void set_mails_due(JobTable& jobs, Job& job, uint32_t early, bool end_is_due) {
 
 }  // namespace
 
-void note_mail_event(JobTable& jobs, Job& job, MailEvent event) {
+bool mails_alone(const Job& job) {
+  return job.array_id == 0 || (job.spec.options->mail_events & kMailPerTask) != 0;
+}
+
+void note_mail_event(JobTable& jobs, Job& job, uint32_t events) {
   const JobOptions& options = job.spec.options;
-  if ((options.mail_events & event) == 0 || options.mail.empty() || job.spec.step) return;
-  if (job.array_id != 0 && job.id != job.first_task_id()) return;
-  set_mails_due(jobs, job, (job.attempts->mails_due & kEarlyMail) | event, /*end_is_due=*/false);
+  events &= options.mail_events;
+  if (events == 0 || options.mail.empty() || job.spec.step) return;
+  if (!mails_alone(job) && job.id != job.first_task_id()) return;
+  set_mails_due(jobs, job, (job.attempts->mails_due & kEarlyMail) | events, /*end_is_due=*/false);
 }
 
 void set_end_notification(JobTable& jobs, Job& job, bool is_due) {
-  set_mails_due(jobs, job, job.attempts->mails_due & kEarlyMail, is_due);
+  set_mails_due(jobs, job, job.attempts->mails_due & kEarlyMail & ~kTimedMail, is_due);
 }
 
 bool take_early_mail(JobTable& jobs, Job& job, uint32_t events) {

@@ -1,7 +1,8 @@
-// Mail that is sent before a job's end: at its start, and when it is requeued. PURE.
+// Mail that is sent before a job's end: see MailEvent. PURE.
 //
 // AttemptLog::mails_due has those that are still to be sent. The job is on the list of
 // notifications (JobTable::to_notify) while one of these, or the one for its end, is due.
+// Mail about the time limit is listed from the start, and the scheduler waits for its time.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPTS_EARLY_MAIL_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ATTEMPTS_EARLY_MAIL_H_
 
@@ -12,10 +13,14 @@
 
 namespace xce::state {
 
-// Makes the mail due if the job has asked for it. For an array, only the first task sends any.
-void note_mail_event(JobTable& jobs, Job& job, MailEvent event);
+// False for a task whose array sends mail as a whole. Only the first task then sends early mail.
+bool mails_alone(const Job& job);
 
-// Lists the notification of the job's end, or takes it off the list.
+// Makes the mail of these events due, as far as the job has asked for it.
+void note_mail_event(JobTable& jobs, Job& job, uint32_t events);
+
+// Lists the notification of the job's end, or takes it off the list. The attempt is over, so this
+// drops the mail about its time limit.
 void set_end_notification(JobTable& jobs, Job& job, bool is_due);
 
 // The scheduler has sent the mail of these events. Returns false if none of them was due.
