@@ -32,6 +32,7 @@
 #include "common/base/systemd.h"
 #include "common/base/version.h"
 #include "common/net/own_address.h"
+#include "libxce/client/operations.h"
 #include "worker/agent/connector.h"
 #include "worker/agent/former_jobs.h"
 #include "worker/agent/identity.h"
@@ -355,6 +356,7 @@ int run(Options options) {
   for_supervisor.site = {options.prolog, options.epilog, options.health_check,
                          int64_t{options.site_timeout_s} * 1000};
   for_supervisor.site.prolog_at_placement = options.prolog_at_placement;
+  for_supervisor.site.cluster_name = [ctx = context.get()] { return client::cluster_name(ctx); };
   for_supervisor.site.on_gpu_findings = [gpus = settings.gpus](CardFaults findings) {
     gpus->set_findings(std::move(findings));
   };

@@ -60,13 +60,18 @@ func encode(request any) ([]byte, error) {
 // Check says what libxce itself finds wrong with a request, or nil. The answer is what it can tell without a cluster: the schemas, or a submission
 // as it was understood.
 func Check(operation string, request any) (json.RawMessage, error) {
+	return check(nil, operation, request)
+}
+
+// check needs a context only for what the library remembers, such as the cluster's name.
+func check(ctx C.xcecli_ctx_t, operation string, request any) (json.RawMessage, error) {
 	text, err := encode(request)
 	if err != nil {
 		return nil, err
 	}
 	runtime.LockOSThread() // last errors belong to the operating system's thread
 	defer runtime.UnlockOSThread()
-	answer, rc := runJSON(nil, operation, text)
+	answer, rc := runJSON(ctx, operation, text)
 	if rc >= 0 {
 		return answer, nil
 	}
@@ -80,7 +85,11 @@ func (c *Client) Schemas() (json.RawMessage, error) { return Check("schemas", ni
 
 // ParseSubmission turns options and a script's option lines into the fields of a submission.
 func (c *Client) ParseSubmission(request any) (json.RawMessage, error) {
-	return Check("parse_submission", request)
+	if !c.caller.begin() {
+		return nil, model.NotReady("the apiserver is shutting down", time.Second)
+	}
+	defer c.caller.running.Done()
+	return check(c.ctx, "parse_submission", request)
 }
 
 // ParseTime reads a time as users type it.

@@ -385,7 +385,7 @@ const struct {
     {"clusterstatus", cluster},
     {"parse_submission",
      [](JsonCall* c) {
-       c->answer = parse_submission(c->request);
+       c->answer = parse_submission(c->request, cluster_name(c->ctx));
        return 0;
      }},
     {"parse_time", parse_time},

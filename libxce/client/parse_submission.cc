@@ -16,6 +16,7 @@
 #include "model/codes/client.h"
 #include "model/codes/requests.h"
 #include "model/text/script.h"
+#include "model/types/cluster_name.h"
 #include "model/types/job_queues.h"
 #include "submission/native/array_output.h"
 #include "submission/native/directives.h"
@@ -168,7 +169,8 @@ void check_without_sbatch(const slurm::Given& given) {
 }
 
 JobSpec job_of_sbatch_script(const std::string& name, const std::string& script,
-                             const cli::SubmitOptions& options, Warnings* warnings) {
+                             const cli::SubmitOptions& options, const std::string& cluster_name,
+                             Warnings* warnings) {
   slurm::Given given = value_or_refuse(
       slurm::read_script_options(slurm::sbatch_options(), name, script, false, warnings));
   slurm::Given typed;  // for all parts
@@ -192,8 +194,11 @@ JobSpec job_of_sbatch_script(const std::string& name, const std::string& script,
   spec.umask = 0;
   std::vector<std::string> env;  // without the submitter's directory and host, which are unknown
   for (const std::string& entry : spec.body->env) {
-    if (!absl::StartsWith(entry, "SLURM_SUBMIT_")) env.push_back(entry);
+    if (!absl::StartsWith(entry, "SLURM_SUBMIT_") &&
+        !absl::StartsWith(entry, "SLURM_CLUSTER_NAME="))
+      env.push_back(entry);
   }
+  env.push_back("SLURM_CLUSTER_NAME=" + cluster_name_of(cluster_name));
   spec.body = std::make_shared<const JobBody>(JobBody{"", {}, std::move(env)});
   return spec;
 }
@@ -222,7 +227,7 @@ std::string dialect_of(const std::string& script) {
 
 }  // namespace
 
-Json parse_submission(const JsonRequest& request) {
+Json parse_submission(const JsonRequest& request, const std::string& cluster_name) {
   using Type = JsonRequest::value_t;
   JsonRequest rest = request;
   const JsonRequest given = take_member(&rest, "options", Type::object);
@@ -249,8 +254,9 @@ Json parse_submission(const JsonRequest& request) {
   if (has_lines && !is_sbatch) {
     options = merge(options, value_or_refuse(cli::options_of_script(name, script)));
   }
-  Json fields = fields_of(is_sbatch ? job_of_sbatch_script(name, script, options, &warnings)
-                                    : job_of_options(options));
+  Json fields =
+      fields_of(is_sbatch ? job_of_sbatch_script(name, script, options, cluster_name, &warnings)
+                          : job_of_options(options));
   if (!text.is_null()) fields["script"] = script;
   Json answer = {{"fields", nullptr},
                  {"warnings", warnings},

@@ -9,7 +9,7 @@
 namespace xce::client {
 
 // The operation parse_submission. Throws BadRequest.
-Json parse_submission(const JsonRequest& request);
+Json parse_submission(const JsonRequest& request, const std::string& cluster_name = "");
 
 // The request of the operation jobsub: read_submission(), with a sample sheet. Throws BadRequest.
 JobSpec read_job_to_submit(JsonRequest request);

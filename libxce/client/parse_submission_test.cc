@@ -105,6 +105,11 @@ TEST(ParseSubmission, RefusesWhatItCannotHonor) {
   }
 }
 
+TEST(ParseSubmission, AScriptForSbatchGetsTheNameOfTheCluster) {
+  const Json answer = parse_submission({{"script", "#!/bin/sh\n#SBATCH -c 2\n"}}, "lab");
+  EXPECT_NE(answer["fields"]["env"].dump().find("SLURM_CLUSTER_NAME=lab"), std::string::npos);
+}
+
 TEST(ParseSubmission, ConvertsAScriptWithoutReadingItsLines) {
   const Json answer = parse_submission(
       {{"script", "\ufeff#!/bin/sh\r\n#XCE --bad\r\n"}, {"read_directives", false}});

@@ -20,12 +20,13 @@
 #include "absl/synchronization/mutex.h"
 #include "common/base/detached.h"
 #include "common/base/site_program.h"
+#include "model/types/cluster_name.h"
 #include "worker/agent/clock.h"
 #include "worker/agent/site_runs.h"
 #include "worker/agent/site_variables.h"
-#include "worker/lifecycle/prologs.h"
 #include "worker/common/process_tree.h"
 #include "worker/common/record.h"
+#include "worker/lifecycle/prologs.h"
 
 namespace xce::worker {
 namespace {
@@ -118,6 +119,7 @@ struct Site::State {
     std::optional<SiteResult> result;
     bool skipped_prolog = false;  // the host has a prolog, but only the epilog is due
     bool left = false;            // it is kept only for its epilog
+    std::string cluster_name;
   };
 
   const Settings settings;
@@ -195,7 +197,10 @@ std::vector<std::string> Site::State::environment(Key job, bool epilog) {
     absl::MutexLock lock(&mutex);
     known = jobs[job];
   }
-  return epilog ? epilog_environment(known.spec, known.result) : prolog_environment(known.spec);
+  std::vector<std::string> env =
+      epilog ? epilog_environment(known.spec, known.result) : prolog_environment(known.spec);
+  env.push_back("SLURM_CLUSTER_NAME=" + cluster_name_of(known.cluster_name));
+  return env;
 }
 
 // Also the epilog that is due after it.
@@ -234,9 +239,11 @@ void Site::describe(Key job, ShepherdSpec spec) {
 void Site::remember(Key job, ShepherdSpec spec, bool updates) {
   spec.env.clear();
   spec.args.clear();
+  std::string cluster_name = state_->settings.cluster_name();
   absl::MutexLock lock(&state_->mutex);
   const auto [it, added] = state_->jobs.try_emplace(job);
   State::Known& known = it->second;
+  known.cluster_name = std::move(cluster_name);
   known.left = false;
   const bool replaces_step = known.spec.job.spec.step != nullptr && spec.job.spec.step == nullptr;
   if (added || replaces_step || (updates && !state_->prologs.owes_epilog(job)))

@@ -36,6 +36,8 @@ class Site {
     std::function<std::string()> gpu_illness = nullptr;
     std::string boot_id = {};  // of this boot; "": as the kernel says
     bool prolog_at_placement = false;
+    // "": the cluster has no name.
+    std::function<std::string()> cluster_name = [] { return ""; };
   };
   Site(Settings settings, const std::string& data_dir);
   ~Site();

@@ -166,6 +166,13 @@ TEST_F(SiteTest, TheEpilogOfAJobThatEndsWhileNoWorkerRunsComesLater) {
   EXPECT_TRUE(log_becomes("prolog\nepilog\n")) << log();
 }
 
+TEST_F(SiteTest, APrologGetsTheNameOfTheCluster) {
+  site_.cluster_name = [] { return "lab"; };
+  start_with("echo $SLURM_CLUSTER_NAME >> log", "");
+  daemon_->link.dispatch(17, 1, {"true"}, data_);
+  EXPECT_TRUE(log_becomes("lab\n")) << log();
+}
+
 TEST_F(SiteTest, AnEpilogThatARestartInterruptsStillGetsTheExitCode) {
   start_with("", "echo $SLURM_SCRIPT_CONTEXT $SLURM_JOB_EXIT_CODE $SLURM_JOB_EXIT_CODE2 >> log; "
                  "while [ ! -e go ]; do sleep 0.01; done");

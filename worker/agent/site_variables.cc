@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "model/fit/parts.h"
-#include "model/types/cluster_name.h"
 #include "submission/layout/job_hosts.h"
 #include "submission/layout/job_variables.h"
 #include "submission/slurm/words.h"
@@ -84,7 +83,6 @@ std::vector<std::string> site_environment(ShepherdSpec spec, const char* context
   options.slurm = true;  // sites bring programs that know no other names
   spec.job.spec.options = std::move(options);
   std::vector<std::string> env = job_environment(spec, "", false);
-  set_site_variable("SLURM_CLUSTER_NAME", kDefaultClusterName, &env);
   set_site_variable("SLURM_SCRIPT_CONTEXT", context, &env);
   set_site_variable("SLURM_UID", absl::StrCat(spec.job.spec.uid), &env);
   if (spec.job.spec.step == nullptr) add_request_for_site(spec.job, &env);
