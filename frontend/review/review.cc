@@ -3,13 +3,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
 #include "frontend/review/changed_values.h"
-#include "frontend/review/kept_grants.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
@@ -52,7 +50,8 @@ absl::StatusOr<KnownSite> read_known_site(Session& session, const Configuration&
   ASSIGN_OR_RETURN(site.hosts, read_possible_hosts(session));
   ASSIGN_OR_RETURN(const AccessInfo access, read_access(session));
   if (!access.viewer.hides_accounts) site.records = &all;
-  use_local_names(&site);
+  site.has_user = client::may_be_local_user;
+  site.has_group = client::may_be_local_group;
   return site;
 }
 
@@ -69,16 +68,6 @@ std::vector<std::string> first_lines(std::vector<std::string> lines, const char*
   lines.resize(kMaxReviewLines);
   lines.push_back(absl::StrCat("and ", more, " more ", what));
   return lines;
-}
-
-std::map<std::string, Policy> accounts_by_key(const Configuration& all) {
-  std::map<std::string, Policy> accounts;
-  for (const Association& association : all.associations) {
-    Policy policy;
-    policy.association = association;
-    accounts.emplace(key_of(policy), policy);
-  }
-  return accounts;
 }
 
 std::optional<Job> first_listed_job(Session& session, JobFilter filter) {
@@ -114,18 +103,6 @@ void SettingsReview::report() const {
   if (!after.ok()) return;
   const ChangedSettings changed = changed_settings(*before_, *after);
   for (const std::string& line : first_lines(changed.lines, "changes")) complain(printable(line));
-  for (const std::string& line : kept_grants(accounts_by_key(*before_), accounts_by_key(*after)))
-    complain("warning: " + printable(line));
-  const absl::StatusOr<KnownSite> site = read_known_site(session_, *after);
-  if (!site.ok()) return;
-  const std::vector<std::string> earlier = mistake_lines(changed.before, *site);
-  const std::set<std::string> known(earlier.begin(), earlier.end());
-  std::vector<std::string> added;
-  for (std::string& line : mistake_lines(changed.after, *site)) {
-    if (known.count(line) == 0) added.push_back(std::move(line));
-  }
-  for (const std::string& line : first_lines(added, "likely mistakes"))
-    complain("warning: " + printable(line));
 }
 
 HostReview::HostReview(Session& session, const std::vector<std::string>& names)
@@ -179,11 +156,6 @@ void JobReview::report() const {
   if (omitted_ != 0)
     complain(absl::StrCat("the values of ", count_words(omitted_, "more job", "more jobs"),
                           " are not shown"));
-}
-
-void use_local_names(KnownSite* site) {
-  site->has_user = client::may_be_local_user;
-  site->has_group = client::may_be_local_group;
 }
 
 absl::StatusOr<std::vector<std::string>> read_likely_mistakes(Session& session) {

@@ -1,8 +1,9 @@
-// Shows the old and new values of a command's changes, and their likely mistakes. Main thread.
+// Shows the old and new values of a command's changes, and finds likely mistakes for
+// xce doctor. Main thread.
 //
 // A review reads the cluster before and after the changes, so it shows what the controllers have
-// stored, whichever command made them. It does nothing unless standard error is a terminal: scripts
-// often name hosts and users before these exist. It is silent if a read fails.
+// stored, whichever command made them. It does nothing unless standard error is a terminal, and is
+// silent if a read fails.
 #ifndef XCE_FRONTEND_REVIEW_REVIEW_H_
 #define XCE_FRONTEND_REVIEW_REVIEW_H_
 
@@ -25,7 +26,6 @@ class SettingsReview {
   // Call before the first change.
   SettingsReview(Session& session, bool quiet);
   void report() const;
-  bool is_active() const { return before_.has_value(); }
 
  private:
   Session& session_;
@@ -58,9 +58,6 @@ class JobReview {
   std::vector<std::pair<std::string, Job>> before_;  // each with its ID as typed
   size_t omitted_ = 0;
 };
-
-// Lets `site` look names up in this machine's users and groups.
-void use_local_names(KnownSite* site);
 
 // A line for each likely mistake in the settings that the caller may see.
 absl::StatusOr<std::vector<std::string>> read_likely_mistakes(Session& session);

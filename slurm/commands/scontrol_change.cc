@@ -143,8 +143,7 @@ int change_jobs(Session& session, const std::string& call, const JobControl& con
                         control.action == JobAction::kRelease;
   const cli::ControlOutcome outcome = cli::control_jobs(session, request, jobs);
   if (outcome.changed != 0) review.report();
-  if (control.action == JobAction::kKill && isatty(STDERR_FILENO) == 1)
-    cli::report_ended_series(session, outcome.accepted);
+  if (control.action == JobAction::kKill) cli::report_ended_series(session, outcome.accepted);
   // Other actions' notices say that nothing had to be done, which Slurm does not report.
   if (control.action == JobAction::kModify)
     for (const std::string& notice : outcome.notices) cli::complain("warning: " + notice);

@@ -75,7 +75,7 @@ absl::StatusOr<int> change_blocked_users(const Context& context, const UserLists
                        "\n"));
   }
   review.report();
-  if (blocks && !review.is_active()) warn_of_unknown_users(users);
+  if (blocks) warn_of_unknown_users(users);
   return kOk;
 }
 

@@ -285,8 +285,8 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
   ASSIGN_OR_RETURN(const int code, change_each(context, *session, users ? "users" : kind.list,
                                                names, options.quiet, change));
   review.report();
-  // Scripts get this warning too, because their change has not done all that it seems to.
-  if (verb != kModify || code != kOk || review.is_active() || options.quiet) return code;
+  // The change may not have done all that it seems to.
+  if (verb != kModify || code != kOk || options.quiet) return code;
   if (const auto now = session->read<std::vector<Policy>>("", client::policies); now.ok()) {
     for (const Policy& policy : *now) there[key_of(policy)] = policy;
     for (const std::string& line : kept_grants(before, there))

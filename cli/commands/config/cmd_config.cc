@@ -18,11 +18,11 @@
 #include "common/base/files.h"
 #include "common/base/json_parse.h"
 #include "common/calendar/zone_files.h"
-#include "frontend/review/review.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/rules.h"
 #include "model/configuration/records.h"
+#include "model/review/likely_mistakes.h"
 #include "model/text/words.h"
 
 namespace xce::cli {
@@ -67,7 +67,6 @@ absl::StatusOr<ConfigPlan> make_plan(Session& session, const ConfigFile& file,
   if (plan.change.put.pools.empty()) {  // the hosts of the file's new pools are not known yet
     ASSIGN_OR_RETURN(site.hosts, read_possible_hosts(session));
   }
-  if (isatty(STDERR_FILENO) == 1) use_local_names(&site);  // as in a SettingsReview
   for (const LikelyMistake& mistake : likely_mistakes(plan.change.put, site))
     plan.notes.push_back(absl::StrCat(file.where(mistake.record, mistake.key), ": ", mistake.text));
   for (std::string& note : jobs_in_maintenance(session, plan.change.put.reservations))

@@ -152,29 +152,27 @@ class MistakesTest(messages_test.ShellTest):
         self.sh("xce queue modify closed --allow-groups all")
         self.assertRegex(self.sh("xce queue show closed"), "For +everybody")
 
-    def test_each_front_end_notes_unknown_names_on_a_terminal(self) -> None:
+    def test_the_doctor_finds_unknown_names_from_each_front_end(self) -> None:
         self.sh("xce config export > clean.toml")
         self.addCleanup(self.sh, "xce config apply --prune --quiet clean.toml")
-        (self.home / "typo.toml").write_text("[queues.f]\nallow_users = ['nousr']\n")
         window = "--all-hosts --start 24h --duration 1h"
-        for command, note in {
+        self.addCleanup(self.sh, "xce role remove operator @nogrp4")
+        notes = {
             "xce queue add a --hosts 'n[1-3]'": "queue a: none of the hosts n[1-3] is in",
             "xce queue add b --allow-groups nogrp": "queue b: this machine has no group 'nogrp'",
             "xce queue add c --deny-qos high": "deny_qos names qos high, which does not exist",
             "xce account add lab && xce account add lab --user nousr": "no user 'nousr'",
-            f"xce reservation create r {window} --users nousr": "no user 'nousr'",
-            "xce limits set --user nousr jobs=1": "no user 'nousr'",
-            "xce config diff typo.toml": "typo.toml:2: this machine has no user 'nousr'",
-            "scontrol create PartitionName=d AllowGroups=nogrp": "no group 'nogrp'",
-            "sacctmgr -i add user nousr2 account=lab": "no user 'nousr2'",
-        }.items():
-            with self.subTest(command):
-                self.assertIn(note, self.typed(command))
-        self.assertNotIn("warning", self.typed("xce queue modify a --priority 1"))
-        self.assertEqual(self.sh("xce queue add e --hosts 'n[1-3]'"), "Added queue e\n")
-        self.assertIn("queue e: none of the hosts", self.sh("xce doctor || true"))
-        self.assertIn("no group 'nogrp'", self.typed("xce role add operator @nogrp"))
-        self.sh("xce role remove operator @nogrp")
+            f"xce reservation create r {window} --users nousr1": "no user 'nousr1'",
+            "xce limits set --user nousr2 jobs=1": "no user 'nousr2'",
+            "scontrol create PartitionName=d AllowGroups=nogrp3": "no group 'nogrp3'",
+            "sacctmgr -i add user nousr3 account=lab": "no user 'nousr3'",
+            "xce role add operator @nogrp4": "no group 'nogrp4'",
+        }
+        for command in notes:
+            self.assertNotIn("warning", self.typed(command), command)
+        found = self.sh("xce doctor || true")
+        for command, note in notes.items():
+            self.assertIn(note, found, command)
 
     def test_only_a_terminal_shows_old_and_new_values(self) -> None:
         self.sh("xce queue add night --max-time 8h")
