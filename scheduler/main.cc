@@ -15,10 +15,12 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "absl/synchronization/notification.h"
 #include "common/base/files.h"
 #include "common/base/flag_values.h"
 #include "common/base/log.h"
@@ -30,6 +32,7 @@
 #include "model/tls/host_credential.h"
 #include "scheduler/notify/webhooks.h"
 #include "scheduler/order_flags.h"
+#include "scheduler/pipeline/cluster_settings.h"
 #include "scheduler/pipeline/pipeline.h"
 #include "scheduler/pipeline/provider_program.h"
 #include "scheduler/trace_sim/command.h"
@@ -46,8 +49,6 @@ struct Flags {
   std::string tls_ca, tls_cert, tls_key;
   int start_timeout_s = 0;
   bool exit_if_unreachable = false;
-  xce::sched::OrderFlags policy;
-  std::string dead_dependencies = "end";
   std::string license_program;
   std::vector<std::string> provider_dirs;
   std::string webhook_secret_file;
@@ -69,19 +70,25 @@ absl::Status load_webhook_secrets(const std::string& path, xce::sched::Webhooks*
   return keys.status();
 }
 
-// Waits for SIGTERM or SIGINT, and for the first join to succeed in time.
+// Waits for SIGTERM or SIGINT, for other settings, and for the first join to succeed in time.
 class Watch {
  public:
+  enum Outcome : uint8_t { kNone, kSignal, kGaveUp };
+
   Watch(const Flags& flags, xce::sched::Pipeline* pipeline, xce::client::Link* link,
-        const sigset_t& signals)
-      : flags_(flags), pipeline_(pipeline), link_(link), signals_(signals), thread_([this] {
-          run();
-        }) {}
-  ~Watch() {
+        const sigset_t& signals, const xce::sched::ClusterSettings* settings)
+      : flags_(flags),
+        pipeline_(pipeline),
+        link_(link),
+        signals_(signals),
+        settings_(settings),
+        thread_([this] { run(); }) {}
+  // Call it once.
+  Outcome finish() {
     done_ = true;
     thread_.join();
+    return outcome_;
   }
-  bool gave_up() const { return gave_up_; }
 
  private:
   void run() {
@@ -92,8 +99,10 @@ class Watch {
       const int signal = sigtimedwait(&signals_, nullptr, &wait);
       if (signal > 0) {
         spdlog::info("{}: stopping", strsignal(signal));
+        outcome_ = kSignal;
         return stop();
       }
+      if (settings_->have_changed()) return stop();
       if (!told && pipeline_->ready()) {
         told = true;
         spdlog::info("xce_scheduler ready, joined through {}", link_->current_master());
@@ -105,7 +114,7 @@ class Watch {
             "could not join the cluster within {} s; controllers tried: {}. Check that a "
             "controller is running there",
             flags_.start_timeout_s, flags_.peers);
-        gave_up_ = true;
+        outcome_ = kGaveUp;
         return stop();
       }
     }
@@ -119,23 +128,38 @@ class Watch {
   xce::sched::Pipeline* const pipeline_;
   xce::client::Link* const link_;
   const sigset_t signals_;
+  const xce::sched::ClusterSettings* const settings_;
   std::atomic<bool> done_{false};
-  std::atomic<bool> gave_up_{false};
+  Outcome outcome_ = kNone;
   std::thread thread_;
 };
 
-// check_report: see settings_check_report().
-int run(const Flags& flags, const std::string& check_report) {
-  sigset_t signals;
-  sigemptyset(&signals);
-  sigaddset(&signals, SIGTERM);
-  sigaddset(&signals, SIGINT);
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // before any thread: only Watch takes them
-  signal(SIGPIPE, SIG_IGN);
-  signal(SIGXFSZ, SIG_IGN);  // a write over a size limit is an error to report, not a reason to die
+// Offers the scheduler's initial settings to the cluster, until it is destroyed.
+class InitialSettings {
+ public:
+  InitialSettings(xce::sched::ClusterSettings* settings, xce::sched::Pipeline* pipeline,
+                  xce::client::Link* link)
+      : thread_([this, settings, pipeline, link] {
+          absl::Duration pause = absl::Milliseconds(50);
+          while (!done_.WaitForNotificationWithTimeout(pause)) {
+            if (!pipeline->ready()) continue;
+            settings->store_initial(link);
+            pause = absl::Seconds(5);
+          }
+        }) {}
+  ~InitialSettings() {
+    done_.Notify();
+    thread_.join();
+  }
 
-  xce_set_log_callback(&xce::log::write_of_libxce, nullptr);
-  if (!check_report.empty()) spdlog::set_level(spdlog::level::warn);
+ private:
+  absl::Notification done_;
+  std::thread thread_;
+};
+
+// Runs one pipeline. Returns the exit code, or nothing if the scheduling settings have changed.
+std::optional<int> run_pipeline(const Flags& flags, xce::sched::ClusterSettings* settings,
+                                const sigset_t& signals, const std::string& check_report) {
   std::string wrong;
   xce::client::ContextPtr context =
       xce::client::make_context({flags.peers, xce::Role::kScheduler, flags.name, flags.tls_ca,
@@ -148,11 +172,7 @@ int run(const Flags& flags, const std::string& check_report) {
   if (!check_report.empty()) return std::fputs(check_report.c_str(), stdout) < 0 ? 1 : 0;
   xce::client::ContextLink link(context.get());
   xce::sched::PipelineOptions options;
-  options.round.backfill = *xce::sched::parse_policy(flags.policy.backfill);
-  options.order = flags.policy.order;
-  options.fair_share_half_life_ms = flags.policy.fair_share_half_life_s * 1000;
-  if (options.fair_share_half_life_ms > 0) options.session.past_jobs = 20'000;
-  options.reasons.end_hopeless = flags.dead_dependencies == "end";
+  settings->configure(&options);
   options.licenses.program = flags.license_program;
   options.notifier = flags.notifier;
   xce::sched::ProviderProgram provider(
@@ -164,16 +184,37 @@ int run(const Flags& flags, const std::string& check_report) {
   options.pools.provider = &provider;
   xce::sched::Pipeline pipeline(
       &link, options, [&link] { return link.time_ms(); }, &xce::log::write);
-  bool gave_up;
+  Watch::Outcome outcome;
   {
-    Watch watch(flags, &pipeline, &link, signals);  // from here on signals are heard
+    const InitialSettings initial(settings, &pipeline, &link);
+    Watch watch(flags, &pipeline, &link, signals, settings);  // from here on signals are heard
     xce::notify_ready();
     pipeline.run();
-    gave_up = watch.gave_up();
+    link.stop();
+    outcome = watch.finish();
   }
   context.reset();  // its pushes go to the pipeline
+  if (outcome == Watch::kNone && settings->have_changed()) return std::nullopt;
   spdlog::info("stopped: {}", pipeline.stats());
-  return gave_up ? 1 : 0;
+  return outcome == Watch::kGaveUp ? 1 : 0;
+}
+
+// check_report: see settings_check_report().
+int run(Flags flags, xce::sched::ClusterSettings* settings, const std::string& check_report) {
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGTERM);
+  sigaddset(&signals, SIGINT);
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // before any thread: only Watch takes them
+  signal(SIGPIPE, SIG_IGN);
+  signal(SIGXFSZ, SIG_IGN);  // a write over a size limit is an error to report, not a reason to die
+
+  xce_set_log_callback(&xce::log::write_of_libxce, nullptr);
+  if (!check_report.empty()) spdlog::set_level(spdlog::level::warn);
+  while (true) {
+    if (const auto code = run_pipeline(flags, settings, signals, check_report)) return *code;
+    flags.start_timeout_s = 0;  // it has joined once
+  }
 }
 
 }  // namespace
@@ -205,12 +246,7 @@ int main(int argc, char** argv) {
                  "indefinitely")
       ->check(xce::in_range(0, 86'400))
       ->capture_default_str();
-  xce::sched::add_order_flags(&app, &flags.policy);
-  app.add_option("--dead-dependencies", flags.dead_dependencies,
-                 "what to do with a job whose dependency can never be met: end (cancel the job) or "
-                 "wait (keep it pending)")
-      ->check(xce::one_of({"end", "wait"}))
-      ->capture_default_str();
+  xce::sched::OrderFlags order(&app);
   app.add_option("--license-program", flags.license_program,
                  "program that the active scheduler runs every minute; it must print one line per "
                  "license, in the format NAME TOTAL USED_ELSEWHERE")
@@ -254,8 +290,8 @@ int main(int argc, char** argv) {
             xce::explain_parse_error(e, app, argv[argc - 1]).c_str());
     return 2;
   }
-  if (const absl::Status status = xce::sched::check_order_flags(flags.policy); !status.ok()) {
-    fprintf(stderr, "xce_scheduler: %s\n", std::string(status.message()).c_str());
+  if (const xce::CodedText why = xce::check_scheduling(order.settings()); !why.empty()) {
+    fprintf(stderr, "xce_scheduler: %s\n", why.text().c_str());
     return 2;
   }
   // The settings file may have it too, and is not meant for the simulator.
@@ -264,7 +300,11 @@ int main(int argc, char** argv) {
     fprintf(stderr, "xce_scheduler: with --sim, use --policy instead of --backfill\n");
     return 2;
   }
-  if (const auto code = sim.run(flags.policy.fair_share_half_life_s, flags.policy.order))
+  // The simulator's policies are compared in the order of arrival, unless fair share is asked for.
+  const xce::Scheduling& policy = order.settings();
+  const bool has_fair_share = order.has_half_life() || policy.priority_weight_fair_share != 0;
+  if (const auto code = sim.run(has_fair_share ? policy.fair_share_half_life_s : 0,
+                                xce::sched::order_settings_of(policy)))
     return *code;
   if (const absl::Status status =
           load_webhook_secrets(flags.webhook_secret_file, &flags.notifier.webhooks);
@@ -280,5 +320,6 @@ int main(int argc, char** argv) {
     fprintf(stderr, "xce_scheduler: %s\nTry xce_scheduler --help.\n", wrong.c_str());
     return 2;
   }
-  return run(flags, xce::settings_check_report(app));
+  xce::sched::ClusterSettings settings(policy, order.are_given(), &xce::log::write);
+  return run(flags, &settings, xce::settings_check_report(app));
 }

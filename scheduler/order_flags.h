@@ -1,27 +1,32 @@
-// The flags of xce_scheduler that decide the order of jobs, in a cluster and in a simulation.
+// The flags of xce_scheduler for the scheduling policy. They apply to the trace simulator, and are
+// the initial settings of a cluster that has stored none.
 #ifndef XCE_SCHEDULER_ORDER_FLAGS_H_
 #define XCE_SCHEDULER_ORDER_FLAGS_H_
 
 #include <CLI/CLI.hpp>
-#include <cstdint>
-#include <string>
+#include <vector>
 
-#include "absl/status/status.h"
-#include "scheduler/policy/view/order_settings.h"
+#include "model/configuration/scheduling.h"
 
 namespace xce::sched {
 
-struct OrderFlags {
-  std::string backfill = "shortest";
-  int64_t fair_share_half_life_s = 0;
-  OrderSettings order;
+class OrderFlags {
+ public:
+  // Parsing `app` then fills in this object.
+  explicit OrderFlags(CLI::App* app);
+  OrderFlags(const OrderFlags&) = delete;
+  OrderFlags& operator=(const OrderFlags&) = delete;
+
+  const Scheduling& settings() const { return settings_; }
+  // Whether the command line or the settings file has any of the flags.
+  bool are_given() const;
+  bool has_half_life() const { return half_life_->count() != 0; }
+
+ private:
+  Scheduling settings_ = default_scheduling();
+  std::vector<const CLI::Option*> options_;
+  const CLI::Option* half_life_ = nullptr;
 };
-
-// Parsing `app` then fills in `flags`, which must outlive it.
-void add_order_flags(CLI::App* app, OrderFlags* flags);
-
-// Refuses settings that would have no effect together.
-absl::Status check_order_flags(const OrderFlags& flags);
 
 }  // namespace xce::sched
 

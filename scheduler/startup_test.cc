@@ -73,9 +73,9 @@ TEST(Startup, RefusesAnUnusableWebhookSecretFile) {
 }
 
 TEST(Startup, RefusesSettingsOfTheOrderThatWouldHaveNoEffect) {
-  Program no_usage({"--priority-weight-fair-share", "10"});
+  Program no_usage({"--priority-weight-fair-share", "10", "--fair-share-half-life-s", "0"});
   EXPECT_EQ(no_usage.wait(), 2);
-  EXPECT_THAT(no_usage.said(), HasSubstr("set --fair-share-half-life-s"));
+  EXPECT_THAT(no_usage.said(), HasSubstr("needs a half-life"));
   Program two_orders({"--priority-weight-age", "10", "--smallest-first"});
   EXPECT_EQ(two_orders.wait(), 2);
   EXPECT_THAT(two_orders.said(), HasSubstr("cannot be combined with priority weights"));

@@ -19,4 +19,13 @@ std::optional<Job> job_for_older(const Job& job, const Recipient& recipient) {
   return seen;
 }
 
+const std::vector<Policy>& policies_for(const Recipient& recipient, const std::vector<Policy>& all,
+                                        std::vector<Policy>* copy) {
+  if (recipient.release == 0 || recipient.release >= version_of("0.8")) return all;
+  for (const Policy& policy : all) {
+    if (policy.kind != PolicyKind::kScheduling) copy->push_back(policy);
+  }
+  return *copy;
+}
+
 }  // namespace xce::service

@@ -4,9 +4,11 @@
 
 #include <optional>
 #include <tuple>
+#include <vector>
 
 #include "common/base/version.h"
 #include "model/types/job.h"
+#include "model/types/policy.h"
 #include "model/types/types.h"
 
 namespace xce::service {
@@ -25,6 +27,11 @@ struct Recipient {
 
 // The job as the recipient must get it, or nothing if it needs no change.
 std::optional<Job> job_for_older(const Job& job, const Recipient& recipient);
+
+// `all`, or `copy` filled with those that the recipient knows. Release 0.7 would take the
+// scheduling settings for a pool.
+const std::vector<Policy>& policies_for(const Recipient& recipient, const std::vector<Policy>& all,
+                                        std::vector<Policy>* copy);
 
 }  // namespace xce::service
 

@@ -147,7 +147,9 @@ struct BodyWriter {
     wire::write_list(from, to.initReservations(from.size()));
   }
   void operator()(const std::vector<Policy>& from) {
-    wire::write_list(from, to.initPolicies(from.size()));
+    std::vector<Policy> known;
+    const std::vector<Policy>& sent = policies_for(recipient, from, &known);
+    wire::write_list(sent, to.initPolicies(sent.size()));
   }
   void operator()(const ConfigPage& from) { wire::write_fields(from, to.initConfig()); }
   void operator()(const WorkloadPage& from) { wire::write_fields(from, to.initWorkload()); }

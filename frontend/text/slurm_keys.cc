@@ -41,13 +41,13 @@ constexpr SlurmKeys kSlurmKeys[] = {
      "PreemptExemptTime PreemptMode PreemptType PriorityDecayHalfLife PriorityFavorSmall "
      "PriorityMaxAge PriorityType PriorityWeightAge PriorityWeightAssoc PriorityWeightFairshare "
      "PriorityWeightJobSize PriorityWeightPartition PriorityWeightQOS PriorityWeightTRES "
-     "PrivateData "
+     "PrivateData SchedulerType "
      "ResumeFailProgram ResumeProgram ResumeTimeout SuspendExcNodes SuspendExcParts SuspendProgram "
      "SuspendTime SuspendTimeout TopologyPlugin WaitTime",
      kConverted},
     {"",
      "AccountingStorageEnforce DependencyParameters JobAcctGatherParams LaunchParameters "
-     "PreemptParameters PriorityFlags PrologFlags SchedulerParameters SchedulerType "
+     "PreemptParameters PriorityFlags PrologFlags SchedulerParameters "
      "ScronParameters SelectType SelectTypeParameters SlurmctldParameters SlurmdParameters "
      "SwitchType TaskPluginParam TopologyParam",
      kOptions},
@@ -248,7 +248,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
      "bf_job_part_count_reserve bf_max_job_assoc bf_max_job_part bf_max_job_user "
      "bf_max_job_user_part bf_min_age_reserve bf_min_prio_reserve pack_serial_at_end "
      "time_min_as_soft_limit",
-     kNoEquivalent, "backfill has only a policy: see xce_scheduler --backfill"},
+     kNoEquivalent, "backfill has only a policy: see backfill in [scheduling]"},
     {"SchedulerParameters", "preempt_reorder_count preempt_strict_order preempt_youngest_first",
      kNoEquivalent, "XCE has no such setting for preemption"},
     {"SchedulerParameters", "max_switch_wait", kNoEquivalent,
@@ -265,9 +265,6 @@ constexpr SlurmKeys kSlurmKeys[] = {
      "ignore_constraint_validation Ignore_NUMA ignore_prefer_validation requeue_delay "
      "requeue_on_resume_failure requeue_setup_env_fail spec_cores_first whole_hetjob",
      kNoEquivalent, "XCE has no such setting"},
-
-    {"SchedulerType", "sched/backfill", kNoEffect, "XCE backfills by default"},
-    {"SchedulerType", "sched/builtin", kByHand, "xce_scheduler --backfill none"},
 
     {"ScronParameters", "enable", kNoEffect, "scrontab is always available"},
     {"ScronParameters", "explicit_scancel", kNoEquivalent, "scancel needs no extra option"},

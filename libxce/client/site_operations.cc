@@ -84,6 +84,7 @@ int configuration(xcecli_ctx_t ctx, ConfigPage* out) {
       whole.digest = page.digest;
       whole.configuration.slurm_release = page.configuration.slurm_release;
       whole.configuration.cluster_name = page.configuration.cluster_name;
+      whole.configuration.scheduling = page.configuration.scheduling;
       if (!page.configuration.access.empty())
         whole.configuration.access = page.configuration.access;
       if (!page.configuration.host_weights.empty())

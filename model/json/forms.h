@@ -132,11 +132,12 @@ constexpr bool is_merged =
 
 // These are null when they are empty.
 template <typename T>
-constexpr bool may_be_absent = std::is_same_v<T, TaskFailure> || std::is_same_v<T, OutputStart> ||
-                               std::is_same_v<T, AvoidedHosts> || std::is_same_v<T, HostReboot> ||
-                               std::is_same_v<T, GpuUsage> || std::is_same_v<T, Hardware> ||
-                               std::is_same_v<T, Topology> || std::is_same_v<T, Instance> ||
-                               std::is_same_v<T, EarlierOutput> || std::is_same_v<T, HostLoad>;
+constexpr bool may_be_absent =
+    std::is_same_v<T, TaskFailure> || std::is_same_v<T, OutputStart> ||
+    std::is_same_v<T, AvoidedHosts> || std::is_same_v<T, HostReboot> ||
+    std::is_same_v<T, GpuUsage> || std::is_same_v<T, Hardware> || std::is_same_v<T, Topology> ||
+    std::is_same_v<T, Instance> || std::is_same_v<T, Scheduling> ||
+    std::is_same_v<T, EarlierOutput> || std::is_same_v<T, HostLoad>;
 
 inline void append(Json* to, const std::string& name, Json value) {
   auto& members = to->get_ref<Json::object_t&>();

@@ -275,6 +275,23 @@ RecordSettings settings_of(Pool* record) {
           XCE_ROW(Pool, "settings", settings, kProviderSettings).set_by("--set")};
 }
 
+RecordSettings settings_of(Scheduling* record) {
+#define XCE_SCHEDULING(key, member, type) XCE_ROW(Scheduling, key, member, type).set_by("")
+  return {XCE_SCHEDULING("backfill", backfill, kText),
+          XCE_SCHEDULING("fair_share_half_life", fair_share_half_life_s, kDuration),
+          XCE_SCHEDULING("smallest_first", smallest_first, kSwitch),
+          XCE_SCHEDULING("overdue_after", overdue_after_s, kDuration),
+          XCE_SCHEDULING("priority_weight_age", priority_weight_age, kCount),
+          XCE_SCHEDULING("priority_weight_size", priority_weight_size, kCount),
+          XCE_SCHEDULING("priority_weight_fair_share", priority_weight_fair_share, kCount),
+          XCE_SCHEDULING("priority_weight_qos", priority_weight_qos, kCount),
+          XCE_SCHEDULING("priority_weight_queue", priority_weight_queue, kCount),
+          XCE_SCHEDULING("priority_max_age", priority_max_age_s, kDuration),
+          XCE_SCHEDULING("priority_favor_small", priority_favor_small, kSwitch),
+          XCE_SCHEDULING("dead_dependencies", dead_dependencies, kText)};
+#undef XCE_SCHEDULING
+}
+
 const SettingType* setting_type_of(std::string_view member) {
   static const auto* const types = [] {
     auto* const all = new std::map<std::string_view, SettingType>;

@@ -100,6 +100,7 @@ RecordSettings settings_of(QueueQuota* record);  // of one entry of a kQueueLimi
 RecordSettings settings_of(License* record);
 RecordSettings settings_of(Reservation* record);
 RecordSettings settings_of(Pool* record);
+RecordSettings settings_of(Scheduling* record);
 
 // The type of the setting that a member holds, such as "Queue.max_time_s". Null: it holds none.
 const SettingType* setting_type_of(std::string_view member);

@@ -73,7 +73,8 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
                   ledger_.synced();
                   questions_.set_view_complete(true);
                   pools_.wake();
-                }},
+                },
+                [this](const Policy& policy) { offer_settings(policy); }},
                log),
       round_requests_(options.round_requests),
       decisions_(options.decisions_capacity),
@@ -84,8 +85,7 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
       questions_(link, &shared_, options_.estimator.limits, now_ms, [this] { return status(); }),
       licenses_(link, &session_, &shared_, options.licenses, log),
       notifier_(
-          link, [this] { return session_.active() ? session_.epoch() : 0; }, options.notifier,
-          log),
+          link, [this] { return session_.active() ? session_.epoch() : 0; }, options.notifier, log),
       pools_(link, &session_, &shared_, options.pools, options.round, now_ms, log) {
   questions_.set_view_complete(false);
   questions_.set_statistics(&statistics_);
@@ -153,6 +153,7 @@ std::string Pipeline::stats() const {
 
 void Pipeline::take(Index revision, Event event) {
   const auto* const job = std::get_if<Job>(&event);
+  if (const auto* const policy = std::get_if<Policy>(&event)) offer_settings(*policy);
   if (job != nullptr) statistics_.add_job(*job);
   if (job != nullptr && job->spec.options->notifies() &&
       (is_ended(job->state) || job->attempts->mails_due != 0))
@@ -162,6 +163,11 @@ void Pipeline::take(Index revision, Event event) {
   if (std::exchange(inbox_retake_, retake) != retake) inbox_.clear();
   inbox_.emplace_back(revision, std::move(event));
   inbox_filled_.notify_one();
+}
+
+void Pipeline::offer_settings(const Policy& policy) {
+  if (policy.kind != PolicyKind::kScheduling || !options_.accepts_settings) return;
+  if (!options_.accepts_settings(policy.scheduling)) stop();
 }
 
 void Pipeline::replan() {

@@ -18,6 +18,7 @@
 
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -63,6 +64,8 @@ struct PipelineOptions {
   LicenseOptions licenses;
   NotifierOptions notifier;
   PoolOptions pools;
+  // Gets the cluster's scheduling settings, if it has any. False ends the pipeline. May be null.
+  std::function<bool(const Scheduling&)> accepts_settings;
 };
 
 class Pipeline {
@@ -91,6 +94,7 @@ class Pipeline {
   void explain(bool has_starts, Decision* reasons);
   void take(Index revision, Event event);
   void apply(uint64_t retake, const std::vector<std::pair<Index, Event>>& events);
+  void offer_settings(const Policy& policy);
   void replan();
   std::string status();
   void watch_the_active_one();

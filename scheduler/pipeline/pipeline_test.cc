@@ -6,6 +6,7 @@
 #include <chrono>
 #include <thread>
 
+#include "scheduler/pipeline/cluster_settings.h"
 #include "scheduler/pipeline/fake_port_testutil.h"
 
 namespace xce::sched {
@@ -104,6 +105,39 @@ TEST_F(PipelineTest, AnswersAdministrators) {
   EXPECT_THAT(port.answers()[0].data, HasSubstr("epoch 7, 2 jobs wait; "));
   EXPECT_EQ(port.answers()[1].query_id, 4u);
   EXPECT_EQ(port.answers()[1].status, E_XCE_INVALID);
+}
+
+TEST_F(PipelineTest, StoresItsInitialSettingsAndEndsWhenTheClusterGetsOthers) {
+  Scheduling wanted = default_scheduling();
+  wanted.backfill = "easy";
+  ClusterSettings settings(wanted, /*stores_initial=*/true, [](auto, const std::string&) {});
+  settings.configure(&options);
+  EXPECT_EQ(options.fair_share_half_life_ms, 7 * 86'400'000);
+  start();
+  settings.store_initial(&port);
+  EXPECT_EQ(scheduling_in(port.all_policies()).backfill, "easy");
+  EXPECT_FALSE(settings.have_changed());
+  wanted.smallest_first = true;
+  port.push(Event(policy_with(wanted)));
+  thread.join();
+  EXPECT_TRUE(settings.have_changed());
+  settings.configure(&options);
+  EXPECT_TRUE(options.order.smallest_first);
+}
+
+TEST_F(PipelineTest, StartsNothingWithOtherSettingsThanTheClusters) {
+  Scheduling own = default_scheduling();
+  own.smallest_first = true;
+  ClusterSettings settings(own, /*stores_initial=*/true, [](auto, const std::string&) {});
+  settings.configure(&options);
+  port.write(PolicyControl{false, policy_with(default_scheduling())}, nullptr);
+  port.add_host("h1", 1);
+  port.submit(1);
+  Pipeline(
+      &port, options, [] { return int64_t{1}; }, [](auto, const std::string&) {})
+      .run();
+  EXPECT_TRUE(settings.have_changed());
+  EXPECT_THAT(port.dispatched(), ElementsAre());
 }
 
 TEST_F(PipelineTest, StartsWhatWaitsAndWhatComes) {

@@ -270,6 +270,7 @@ int SchedulerSession::load_state() {
   if (rc >= 0) rc = link_->reservations(&reservations);
   if (rc >= 0) rc = link_->policies(&policies);
   if (rc < 0) return rc;
+  for (const Policy& policy : policies) handlers_.loaded(policy);
   {
     Lock lock(shared_->mutex);
     for (const Host& host : hosts) shared_->view.put_host(host);

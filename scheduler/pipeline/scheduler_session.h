@@ -37,6 +37,7 @@ class SchedulerSession : public client::Reflector::Member {
     std::function<void()> replan;              // the view has changed as a whole
     std::function<void(SchedAdmin)> question;  // of an administrator; on libxce's thread
     std::function<void()> synced = [] {};      // the view has caught up; decisions wait for it
+    std::function<void(const Policy&)> loaded = [](const Policy&) {};  // before it is in the view
   };
 
   SchedulerSession(client::Link* link, SharedView* shared, const SessionOptions& options,

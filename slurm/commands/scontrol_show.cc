@@ -21,6 +21,7 @@
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/saved_queue.h"
+#include "model/configuration/scheduling.h"
 #include "model/review/pool_hosts.h"
 #include "model/text/words.h"
 #include "model/types/array_spec.h"
@@ -292,6 +293,24 @@ std::vector<Queue> queues_in_use(const std::vector<Queue>& all) {
   return used.empty() ? all : used;
 }
 
+void add_priority_lines(const Scheduling& settings, ConfigLines* lines) {
+  if (settings.fair_share_half_life_s == 0 && !has_priority_weights(settings)) {
+    lines->emplace_back("PriorityType", "priority/basic");
+    return;
+  }
+  const Facts facts;
+  lines->insert(lines->end(),
+                {{"PriorityDecayHalfLife", long_duration(facts, settings.fair_share_half_life_s)},
+                 {"PriorityFavorSmall", settings.priority_favor_small ? "yes" : "no"},
+                 {"PriorityMaxAge", long_duration(facts, settings.priority_max_age_s)},
+                 {"PriorityType", "priority/multifactor"},
+                 {"PriorityWeightAge", absl::StrCat(settings.priority_weight_age)},
+                 {"PriorityWeightFairShare", absl::StrCat(settings.priority_weight_fair_share)},
+                 {"PriorityWeightJobSize", absl::StrCat(settings.priority_weight_size)},
+                 {"PriorityWeightPartition", absl::StrCat(settings.priority_weight_queue)},
+                 {"PriorityWeightQOS", absl::StrCat(settings.priority_weight_qos)}});
+}
+
 // The Slurm settings that come closest to XCE's behavior. Those that XCE has per queue are the
 // common ones of `queues`.
 absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Cluster& cluster,
@@ -337,13 +356,14 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Cluster& cl
       std::any_of(queues.begin(), queues.end(), [](const Queue& one) { return one.preemptible; });
   line("PreemptMode", by_qos || by_queue ? "REQUEUE" : "OFF");
   line("PreemptType", by_qos ? "preempt/qos" : by_queue ? "preempt/partition_prio" : "(null)");
-  line("PriorityType", "priority/multifactor");
+  const Scheduling scheduling = scheduling_in(policies);
+  add_priority_lines(scheduling, &lines);
   const std::vector<std::string>& hidden = access.policy.private_data;
   line("PrivateData", hidden.empty() ? "none" : absl::StrJoin(hidden, ","));
   line("ProctrackType", "proctrack/pgid");  // a signal reaches a task's whole process group
   line("PropagateResourceLimits", "ALL");
   line("PropagateResourceLimitsExcept", "(null)");
-  line("SchedulerType", "sched/backfill");
+  line("SchedulerType", scheduling.backfill == "none" ? "sched/builtin" : "sched/backfill");
   line("SelectType", "select/cons_tres");
   line("SelectTypeParameters", "CR_CPU_MEMORY");
   for (size_t i = 0; i < conf.nodes.size(); ++i)

@@ -10,6 +10,7 @@
 #include "model/codes/mistakes.h"
 #include "model/configuration/host_weights.h"
 #include "model/configuration/records.h"
+#include "model/configuration/scheduling.h"
 #include "model/text/words.h"
 #include "model/types/cluster_name.h"
 #include "submission/slurm/release.h"
@@ -63,6 +64,8 @@ class ConfigReader {
         read_cluster_name(*node);
       else if (name == kAccessTable)
         read_access_table(*node);
+      else if (name == kSchedulingKey)
+        read_scheduling(*node);
       else if (name == kHostWeightsTable)
         read_host_weights(*node);
       else if (name == "undefined")
@@ -74,8 +77,8 @@ class ConfigReader {
         throw TomlError(*node,
                         absl::StrCat("unknown table '", name,
                                      "'; the tables are queues, accounts, qos, licenses, limits, "
-                                     "reservations, pools, topology, host_weights, access and "
-                                     "undefined"));
+                                     "reservations, pools, topology, host_weights, scheduling, "
+                                     "access and undefined"));
     }
   }
 
@@ -209,6 +212,15 @@ class ConfigReader {
     file_->configuration.access = authz::changed_policy({}, policy, {});  // sorts the lists
   }
 
+  void read_scheduling(const toml::node& node) {
+    Scheduling settings = default_scheduling();
+    for (const auto& [name, value] : entries_of(as_table(node, kSchedulingHeader)))
+      read_key(keys_of(&settings), kSchedulingHeader, name, *value);
+    if (const CodedText why = check_scheduling(settings); !why.empty())
+      throw TomlError(node, why.text());
+    file_->configuration.scheduling = std::move(settings);
+  }
+
   void read_host_weights(const toml::node& node) {
     file_->lines[kHostWeightsTable].table = node.source().begin.line;
     std::vector<HostWeight> lists;
@@ -289,6 +301,8 @@ absl::StatusOr<std::string> write_config_file(const Configuration& configuration
   };
   if (!configuration.access.empty())
     add_table(kAccessHeader, kAccessHeader, written_keys(configuration.access.get()));
+  if (!configuration.scheduling.empty())
+    add_table(kSchedulingKey, kSchedulingHeader, written_keys(configuration.scheduling.get()));
   each_record(configuration, [&](const auto& record) {
     add_table(record_key(record), header_of(record), written_keys(record));
   });

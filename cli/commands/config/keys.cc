@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "model/configuration/scheduling.h"
 #include "model/types/rack_rules.h"
 
 namespace xce::cli {
@@ -92,6 +93,20 @@ WrittenKeys written_keys(Pool pool) {
     const size_t equals = setting.find('=');
     written.emplace_back("settings." + toml_key(setting.substr(0, equals)),
                          toml_string(setting.substr(equals + 1)));
+  }
+  return written;
+}
+
+std::vector<ConfigKey> keys_of(Scheduling* settings) { return keys_for(settings_of(settings)); }
+
+WrittenKeys written_keys(Scheduling settings) {
+  Scheduling defaults = default_scheduling();
+  const std::vector<ConfigKey> keys = keys_of(&settings), usual = keys_of(&defaults);
+  WrittenKeys written;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const std::string value = keys[i].value.write();
+    if (value != usual[i].value.write())
+      written.emplace_back(keys[i].name, value.empty() ? R"("none")" : value);  // a duration
   }
   return written;
 }

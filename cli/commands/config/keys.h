@@ -25,11 +25,15 @@ std::vector<ConfigKey> keys_of(LimitControl* limits);
 std::vector<ConfigKey> keys_of(Reservation* reservation);
 std::vector<ConfigKey> keys_of(Topology* topology);
 std::vector<ConfigKey> keys_of(Pool* pool);
+std::vector<ConfigKey> keys_of(Scheduling* settings);
 std::vector<ConfigKey> keys_of(UndefinedNames* names);
 std::vector<ConfigKey> keys_of(AccessPolicy* policy);
 
 // The table [host_weights], whose keys are lists of hosts. It is not a record either.
 inline constexpr char kHostWeightsTable[] = "host_weights", kHostWeightsHeader[] = "[host_weights]";
+
+// The table [scheduling]. It replaces all settings, and a file without it leaves them unchanged.
+inline constexpr char kSchedulingHeader[] = "[scheduling]";
 
 // The table [access], which is not a record. ConfigFile::lines has it under this name.
 inline constexpr char kAccessTable[] = "access", kAccessHeader[] = "[access]";
@@ -70,6 +74,8 @@ WrittenKeys written_keys(const Topology& topology);
 WrittenKeys written_keys(Pool pool);
 // All keys, because a file without one leaves its list unchanged.
 WrittenKeys written_keys(AccessPolicy policy);
+// The keys that differ from default_scheduling().
+WrittenKeys written_keys(Scheduling settings);
 // One key per weight: "big[1-2]".
 WrittenKeys written_weights(const std::vector<HostWeight>& weights);
 

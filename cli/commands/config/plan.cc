@@ -14,6 +14,7 @@
 #include "model/accounting/inheritance.h"
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/records.h"
+#include "model/configuration/scheduling.h"
 #include "model/text/words.h"
 #include "model/types/reservation.h"
 #include "model/types/size.h"
@@ -73,6 +74,7 @@ class ConfigPlanner {
     compare_text("cluster_name", &Configuration::cluster_name);
     compare_text("slurm_release", &Configuration::slurm_release);
     compare_access();
+    compare_scheduling();
     compare_host_weights();
     each_record_list([this](auto list) { compare(current_.*list, wanted_.*list); });
     compare(topology_records(current_), topology_records(wanted_));
@@ -272,6 +274,18 @@ class ConfigPlanner {
     const WrittenKeys before = written_keys(current), after = written_keys(wanted);
     plan_.differences.push_back({ConfigDifference::kChange, kAccessTable, kAccessHeader,
                                  without(before, after), without(after, before)});
+  }
+
+  void compare_scheduling() {
+    if (wanted_.scheduling.empty()) return;
+    const bool is_new = current_.scheduling.empty();
+    const WrittenKeys before = is_new ? WrittenKeys() : written_keys(current_.scheduling.get());
+    const WrittenKeys after = written_keys(wanted_.scheduling.get());
+    if (!is_new && before == after) return;
+    plan_.change.put.scheduling = wanted_.scheduling;
+    plan_.differences.push_back({is_new ? ConfigDifference::kAdd : ConfigDifference::kChange,
+                                 kSchedulingKey, kSchedulingHeader, without(before, after),
+                                 without(after, before)});
   }
 
   // The table replaces all weights. Without it, only --prune removes them.

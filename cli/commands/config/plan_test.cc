@@ -53,6 +53,16 @@ TEST(ConfigPlan, ATableOfWeightsReplacesAllWeights) {
   EXPECT_FALSE(read_config_file("f", "[host_weights]\nbig1 = 0\n").ok());
 }
 
+TEST(ConfigPlan, ChangesTheSchedulingSettingsOnlyIfTheFileHasTheirTable) {
+  const Configuration cluster = cluster_with("[scheduling]\nfair_share_half_life = 'none'\n");
+  EXPECT_EQ(cluster.scheduling->fair_share_half_life_s, 0U);
+  EXPECT_EQ(plan_for(cluster, kDefaultQueue, /*prune=*/true), "");
+  EXPECT_EQ(plan_for(cluster, write_config_file(cluster).value()), "");
+  EXPECT_EQ(plan_for(cluster, "[scheduling]\nbackfill = 'easy'\n"),
+            " [scheduling]\n-fair_share_half_life = \"none\"\n+backfill = \"easy\"\n");
+  EXPECT_FALSE(read_config_file("f", "[scheduling]\nbackfill = 'hard'\n").ok());
+}
+
 TEST(ConfigPlan, ChangesTheSlurmReleaseOnlyIfTheFileHasIt) {
   Configuration cluster = cluster_with("");
   EXPECT_EQ(plan_for(cluster, "slurm_release = '24.11'"), "+slurm_release = \"24.11\"\n");

@@ -1,5 +1,4 @@
 // xce import: the queues, licences and accounts of a Slurm cluster.
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -10,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "cli/commands/import/installed_slurm.h"
-#include "cli/commands/import/scheduler_table.h"
 #include "cli/commands/import/slurm_import.h"
 #include "cli/commands/topology/full_names.h"
 #include "cli/commands/topology/topology_file.h"
@@ -19,6 +17,7 @@
 #include "common/base/status_macros.h"
 #include "frontend/review/review.h"
 #include "libxce/client/operations.h"
+#include "model/configuration/scheduling.h"
 #include "model/text/words.h"
 #include "model/types/cluster_name.h"
 
@@ -29,7 +28,7 @@ constexpr size_t kMaxConfigBytes = size_t{64} << 20;
 
 struct ImportOptions {
   SlurmImport::Files files;
-  std::string scheduler_config, worker_settings, slurm_release;
+  std::string worker_settings, slurm_release;
   bool apply = false, accept_wider = false;
 };
 
@@ -143,6 +142,13 @@ absl::StatusOr<int> apply(const Context& context, SlurmImport& import) {
     change.put.cluster_name = name;
     changes.push_back({"the cluster's name", change});
   }
+  if (const Scheduling stored = scheduling_in(all_policies),
+      imported = import.priorities().applied_to(stored);
+      !are_same(stored, imported)) {
+    ConfigChange change;
+    change.put.scheduling = imported;
+    changes.push_back({"the scheduling settings", change});
+  }
   const SettingsReview review(*session, /*quiet=*/false);
   absl::Status last;
   size_t done = 0;
@@ -196,25 +202,6 @@ absl::Status find_site_release(const std::string& given, SlurmImport* import) {
   return absl::OkStatus();
 }
 
-// Without `apply`, only checks that the file could be changed.
-absl::Status set_scheduler_settings(const std::string& path, const ImportReport& report,
-                                    bool apply) {
-  ASSIGN_OR_RETURN(const std::string text, read_file(path));
-  std::error_code error;
-  const std::string target = std::filesystem::canonical(path, error);  // keeps a symbolic link
-  struct stat old = {};
-  if (error || stat(target.c_str(), &old) != 0 || !S_ISREG(old.st_mode))
-    return absl::InvalidArgumentError(absl::StrCat(path, " is not a regular file"));
-  const absl::StatusOr<std::string> changed =
-      with_scheduler_settings(text, report.scheduler_settings);
-  if (!changed.ok())
-    return absl::InvalidArgumentError(absl::StrCat(path, ": ", changed.status().message()));
-  if (!apply || *changed == text) return absl::OkStatus();
-  RETURN_IF_ERROR(write_new_file(target, *changed, old.st_mode & 07777, {old.st_uid, old.st_gid}));
-  complain(absl::StrCat("changed ", path, "; give all schedulers its settings, and restart them"));
-  return absl::OkStatus();
-}
-
 absl::Status write_worker_settings(const std::string& directory, const WorkerImport& workers) {
   ASSIGN_OR_RETURN(const auto tables, workers.tables());
   std::error_code error;
@@ -230,8 +217,7 @@ absl::Status write_worker_settings(const std::string& directory, const WorkerImp
 }
 
 absl::StatusOr<int> run_import(const Context& context, const ImportOptions& options) {
-  const std::string& config = options.scheduler_config;
-  SlurmImport import(options.accept_wider, !config.empty());
+  SlurmImport import(options.accept_wider);
   RETURN_IF_ERROR(find_site_release(options.slurm_release, &import));
   RETURN_IF_ERROR(import.read(options.files, read_file));
   read_topology(options.files.conf, &import);
@@ -244,8 +230,6 @@ absl::StatusOr<int> run_import(const Context& context, const ImportOptions& opti
     complain(
         "some queues, accounts or QOS will refuse all jobs, because XCE cannot enforce their "
         "restrictions; to drop those restrictions instead, use --accept-wider");
-  if (!config.empty())
-    RETURN_IF_ERROR(set_scheduler_settings(config, import.report(), options.apply));
   if (!options.worker_settings.empty())
     RETURN_IF_ERROR(write_worker_settings(options.worker_settings, import.workers()));
   if (options.apply) return apply(context, import);
@@ -273,9 +257,6 @@ void register_import(Registry* registry) {
   app->add_option("--accounts", options.files.accounts, "file written by 'sacctmgr dump'")
       ->type_name("FILE");
   app->add_option("--qos", options.files.qos, "output of 'sacctmgr -P show qos'")
-      ->type_name("FILE");
-  app->add_option("--scheduler-config", options.scheduler_config,
-                  "a scheduler's xce.toml, in which --apply sets the priority weights")
       ->type_name("FILE");
   app->add_option(
          "--worker-settings", options.worker_settings,

@@ -72,9 +72,7 @@ struct ImportReport {
 
   bool accept_wider = false;  // leave out restrictions that XCE cannot enforce
   bool any_closed = false;
-  bool sets_scheduler = false;  // the caller writes scheduler_settings to an xce.toml
-  std::map<std::string, std::string> scheduler_settings;  // TOML values by key; "": not set
-  std::string where;                                      // the line that is being read
+  std::string where;  // the line that is being read
   std::vector<Row> rows;
   std::vector<std::string> warnings;  // about rows that nobody may overlook
 };

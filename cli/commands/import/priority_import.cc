@@ -9,38 +9,36 @@
 namespace xce::cli {
 namespace {
 
-constexpr std::pair<const char*, const char*> kWeights[] = {
-    {"PriorityWeightAge", "priority_weight_age"},
-    {"PriorityWeightFairshare", "priority_weight_fair_share"},
-    {"PriorityWeightJobSize", "priority_weight_size"},
-    {"PriorityWeightPartition", "priority_weight_queue"},
-    {"PriorityWeightQOS", "priority_weight_qos"}};
+struct NumberKey {
+  const char *slurm, *xce;
+  uint32_t Scheduling::*member;
+};
+constexpr NumberKey kNumberKeys[] = {
+    {"PriorityDecayHalfLife", "fair_share_half_life", &Scheduling::fair_share_half_life_s},
+    {"PriorityMaxAge", "priority_max_age", &Scheduling::priority_max_age_s},
+    {"PriorityWeightAge", "priority_weight_age", &Scheduling::priority_weight_age},
+    {"PriorityWeightFairshare", "priority_weight_fair_share",
+     &Scheduling::priority_weight_fair_share},
+    {"PriorityWeightJobSize", "priority_weight_size", &Scheduling::priority_weight_size},
+    {"PriorityWeightPartition", "priority_weight_queue", &Scheduling::priority_weight_queue},
+    {"PriorityWeightQOS", "priority_weight_qos", &Scheduling::priority_weight_qos}};
 constexpr const char* kOtherKeys[] = {
-    "PreemptExemptTime",  "PreemptMode",    "PreemptType", "PriorityDecayHalfLife",
-    "PriorityFavorSmall", "PriorityMaxAge", "PriorityType"};
-constexpr uint32_t kSlurmHalfLifeS = 7 * 86'400;
+    "PreemptExemptTime",  "PreemptMode",    "PreemptType",  "PriorityDecayHalfLife",
+    "PriorityFavorSmall", "PriorityMaxAge", "PriorityType", "SchedulerType"};
 
-// What to set for one of Slurm's priority settings; nothing if the key is empty.
-absl::StatusOr<Setting> scheduler_setting_for(const Setting& setting) {
-  const auto& [key, value] = setting;
-  if (same_word(key, "PriorityFavorSmall"))
-    return same_word(value, "YES") ? Setting{"priority_favor_small", "true"} : Setting();
-  const absl::Status invalid = absl::InvalidArgumentError("invalid value '" + value + "'");
-  if (!absl::StartsWithIgnoreCase(key, "PriorityWeight")) {
-    const absl::StatusOr<uint32_t> seconds = parse_slurm_time(value);
-    if (!seconds.ok()) return invalid;
-    const bool age = same_word(key, "PriorityMaxAge");
-    if (!age && *seconds == 0) return absl::UnimplementedError("usage always decays in XCE");
-    return Setting{age ? "priority_max_age_s" : "fair_share_half_life_s", absl::StrCat(*seconds)};
-  }
-  if (value == "0") return Setting();
-  for (const auto& [slurm, xce] : kWeights) {
-    if (!same_word(key, slurm)) continue;
+// A weight, or a time in seconds.
+absl::StatusOr<uint32_t> number_of(const Setting& setting) {
+  const absl::Status invalid = absl::InvalidArgumentError("invalid value '" + setting.value + "'");
+  if (absl::StartsWithIgnoreCase(setting.key, "PriorityWeight")) {
     uint32_t weight = 0;
-    if (!absl::SimpleAtoi(value, &weight)) return invalid;
-    return Setting{xce, absl::StrCat(weight)};
+    if (!absl::SimpleAtoi(setting.value, &weight)) return invalid;
+    return weight;
   }
-  return absl::UnimplementedError("XCE weighs only age, size, fair share, QOS and queue");
+  const absl::StatusOr<uint32_t> seconds = parse_slurm_time(setting.value);
+  if (!seconds.ok()) return invalid;
+  if (*seconds == 0 && same_word(setting.key, "PriorityDecayHalfLife"))
+    return absl::UnimplementedError("usage always decays in XCE");
+  return *seconds;
 }
 
 }  // namespace
@@ -64,17 +62,13 @@ void PriorityImport::finish() {
   by_queue_ = same_word(value_of("PreemptType"), "preempt/partition_prio") &&
               same_word(value_of("PreemptMode"), "REQUEUE");
   const bool weighted = !same_word(value_of("PriorityType"), "priority/basic");
-  // Whatever an earlier import has set, and Slurm no longer has, is removed.
-  for (const auto& [slurm, xce] : kWeights) report_->scheduler_settings[xce] = "";
-  for (const char* const xce : {"priority_favor_small", "priority_max_age_s"})
-    report_->scheduler_settings[xce] = "";
+  if (!weighted) scheduling_.fair_share_half_life_s = 0;
   for (const Line& line : lines_) {
     report_->where = line.where;
     if (absl::StartsWithIgnoreCase(line.setting.key, "Preempt"))
       convert_preemption(line.setting);
-    else if (same_word(line.setting.key, "PriorityType"))
-      report_->add(ImportReport::kNoEffect, text_of(line.setting),
-                   "XCE weighs priorities if any weight is set");
+    else if (absl::EndsWithIgnoreCase(line.setting.key, "Type"))
+      convert_type(line.setting);
     else if (weighted)
       convert_priority(line.setting);
     else
@@ -83,34 +77,52 @@ void PriorityImport::finish() {
   }
 }
 
-void PriorityImport::convert_priority(const Setting& setting) {
-  const std::string text = text_of(setting);
-  // In XCE, a half-life alone would turn fair share on.
-  uint32_t fair_share = 0;
-  if (same_word(setting.key, "PriorityDecayHalfLife") &&
-      (!absl::SimpleAtoi(value_of("PriorityWeightFairshare"), &fair_share) || fair_share == 0))
-    return report_->add(ImportReport::kNoEffect, text,
-                        "fair share has no weight, and the usage of budgets never decays");
-  uint32_t age = 0;
-  if (same_word(setting.key, "PriorityMaxAge") &&
-      (!absl::SimpleAtoi(value_of("PriorityWeightAge"), &age) || age == 0))
-    return report_->add(ImportReport::kNoEffect, text, "age has no weight");
-  const absl::StatusOr<Setting> xce = scheduler_setting_for(setting);
-  if (!xce.ok())
-    return report_->add(ImportReport::kMissing, text, std::string(xce.status().message()));
-  if (xce->key.empty()) return report_->add(ImportReport::kNoEffect, text, "this is the default");
-  set(text, *xce);
-  weighs_queues_ = weighs_queues_ || same_word(setting.key, "PriorityWeightPartition");
-  // The scheduler refuses this weight without a half-life.
-  if (same_word(setting.key, "PriorityWeightFairshare") &&
-      parse_slurm_time(value_of("PriorityDecayHalfLife")).value_or(0) == 0)
-    set(text, {"fair_share_half_life_s", absl::StrCat(kSlurmHalfLifeS)});
+Scheduling PriorityImport::applied_to(const Scheduling& stored) const {
+  Scheduling settings = scheduling_;
+  if (settings.backfill != "none" && stored.backfill != "none") settings.backfill = stored.backfill;
+  settings.smallest_first = stored.smallest_first && !has_priority_weights(settings);
+  settings.overdue_after_s = stored.overdue_after_s;
+  settings.dead_dependencies = stored.dead_dependencies;
+  return settings;
 }
 
-void PriorityImport::set(const std::string& slurm, const Setting& xce) {
-  report_->scheduler_settings[xce.key] = xce.value;
-  report_->add(report_->sets_scheduler ? ImportReport::kMade : ImportReport::kByHand, slurm,
-               absl::StrCat(xce.key, " = ", xce.value, " under [scheduler] in xce.toml"));
+void PriorityImport::convert_type(const Setting& setting) {
+  const std::string text = text_of(setting);
+  if (same_word(setting.value, "sched/builtin")) {
+    scheduling_.backfill = "none";
+    return report_->add(ImportReport::kMade, text, "backfill is off");
+  }
+  if (same_word(setting.value, "priority/basic"))
+    return report_->add(ImportReport::kMade, text, "fair share is off");
+  if (same_word(setting.value, "sched/backfill"))
+    return report_->add(ImportReport::kNoEffect, text, "XCE backfills by default");
+  if (same_word(setting.key, "SchedulerType"))
+    return report_->add(ImportReport::kMissing, text, "XCE has no such scheduler");
+  report_->add(ImportReport::kNoEffect, text,
+               "XCE weighs priorities if any weight is set, and otherwise uses fair share");
+}
+
+void PriorityImport::convert_priority(const Setting& setting) {
+  const auto add = [&](ImportReport::Fate fate, const std::string& xce) {
+    report_->add(fate, text_of(setting), xce);
+  };
+  if (same_word(setting.key, "PriorityFavorSmall")) {
+    scheduling_.priority_favor_small = same_word(setting.value, "YES");
+    return scheduling_.priority_favor_small
+               ? add(ImportReport::kMade, "priority_favor_small in [scheduling]")
+               : add(ImportReport::kNoEffect, "this is the default");
+  }
+  const absl::StatusOr<uint32_t> number = number_of(setting);
+  if (!number.ok()) return add(ImportReport::kMissing, std::string(number.status().message()));
+  for (const NumberKey& key : kNumberKeys) {
+    if (!same_word(setting.key, key.slurm)) continue;
+    scheduling_.*key.member = *number;
+    if (*number == default_scheduling().*key.member)
+      return add(ImportReport::kNoEffect, "this is the default");
+    return add(ImportReport::kMade, absl::StrCat(key.xce, " in [scheduling]"));
+  }
+  if (*number == 0) return add(ImportReport::kNoEffect, "this is the default");
+  add(ImportReport::kMissing, "XCE weighs only age, size, fair share, QOS and queue");
 }
 
 void PriorityImport::convert_preemption(const Setting& setting) {

@@ -1,4 +1,4 @@
-// Converts the settings of slurm.conf about priorities and preemption. PURE.
+// Converts the settings of slurm.conf about priorities, backfill and preemption. PURE.
 #ifndef XCE_CLI_COMMANDS_IMPORT_PRIORITY_IMPORT_H_
 #define XCE_CLI_COMMANDS_IMPORT_PRIORITY_IMPORT_H_
 
@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/commands/import/import_report.h"
+#include "model/configuration/scheduling.h"
 
 namespace xce::cli {
 
@@ -22,8 +23,10 @@ class PriorityImport {
   // The following are valid after finish().
   bool preempts_by_qos() const { return by_qos_; }
   bool preempts_by_queue() const { return by_queue_; }  // those without a PreemptMode of their own
-  bool weighs_queues() const { return weighs_queues_; }
+  bool weighs_queues() const { return scheduling_.priority_weight_queue != 0; }
   uint32_t min_run_s() const { return min_run_s_; }  // PreemptExemptTime
+  // The cluster's settings after the import. It keeps those that slurm.conf cannot have.
+  Scheduling applied_to(const Scheduling& stored) const;
 
  private:
   struct Line {
@@ -32,12 +35,13 @@ class PriorityImport {
   };
   std::string value_of(const char* key) const;
   void convert_priority(const Setting& setting);
-  void set(const std::string& slurm, const Setting& xce);
+  void convert_type(const Setting& setting);
   void convert_preemption(const Setting& setting);
 
   ImportReport* const report_;
   std::vector<Line> lines_;
-  bool by_qos_ = false, by_queue_ = false, weighs_queues_ = false;
+  Scheduling scheduling_ = default_scheduling();
+  bool by_qos_ = false, by_queue_ = false;
   uint32_t min_run_s_ = 0;
 };
 

@@ -29,11 +29,8 @@ class SlurmImport {
   };
   using ReadFile = std::function<absl::StatusOr<std::string>(const std::string& path)>;
 
-  // ImportReport documents the arguments.
-  explicit SlurmImport(bool accept_wider = false, bool sets_scheduler = false) {
-    report_.accept_wider = accept_wider;
-    report_.sets_scheduler = sets_scheduler;
-  }
+  // ImportReport documents the argument.
+  explicit SlurmImport(bool accept_wider = false) { report_.accept_wider = accept_wider; }
   SlurmImport(const SlurmImport&) = delete;
   SlurmImport& operator=(const SlurmImport&) = delete;
 
@@ -49,6 +46,7 @@ class SlurmImport {
   absl::Status read(const Files& files, const ReadFile& read_file);
 
   const ImportReport& report() const { return report_; }
+  const PriorityImport& priorities() const { return priorities_; }
   const WorkerImport& workers() const { return workers_; }
 
   // Whether slurm.conf has a TopologyPlugin, without which Slurm does not read topology.conf.

@@ -92,22 +92,26 @@ TEST(SlurmImport, PriorityWeightsBecomeSettingsOfTheScheduler) {
       "PartitionName=a Nodes=ALL\nPartitionName=b Nodes=ALL PriorityJobFactor=20\n";
   SlurmImport import, basic;
   ASSERT_TRUE(read(&import, {{"slurm.conf", weights}}).ok());
-  const std::string steps =
-      text_of(import, ImportReport::kByHand) + text_of(import, ImportReport::kByHand, true);
-  for (const char* setting :
-       {"priority_weight_age = 1000 ", "priority_weight_fair_share = 5000 ",
-        "priority_weight_queue = 10 ", "priority_max_age_s = 172800 ",
-        "priority_favor_small = true ", "fair_share_half_life_s = 604800 "})
-    EXPECT_NE(steps.find(setting), std::string::npos) << setting;
-  EXPECT_EQ(steps.find("priority_weight_size"), std::string::npos);
-  EXPECT_EQ(import.report().scheduler_settings.at("priority_weight_age"), "1000");
-  EXPECT_EQ(import.report().scheduler_settings.at("priority_weight_size"), "");
+  Scheduling stored = default_scheduling();
+  stored.priority_weight_size = 5;
+  stored.smallest_first = true;
+  stored.backfill = "easy";
+  const Scheduling settings = import.priorities().applied_to(stored);
+  EXPECT_EQ(settings.priority_weight_age, 1000U);
+  EXPECT_EQ(settings.priority_weight_fair_share, 5000U);
+  EXPECT_EQ(settings.priority_weight_queue, 10U);
+  EXPECT_EQ(settings.priority_weight_size, 0U);
+  EXPECT_EQ(settings.priority_max_age_s, 172'800U);
+  EXPECT_EQ(settings.fair_share_half_life_s, 604'800U);
+  EXPECT_TRUE(settings.priority_favor_small);
+  EXPECT_FALSE(settings.smallest_first);
+  EXPECT_EQ(settings.backfill, "easy");
   EXPECT_EQ(text_of(import, ImportReport::kMissing).find("slurm.conf:7 PriorityWeightAssoc=7"), 0U);
   const auto changes = import.changes({}, {});
   EXPECT_EQ(op_of<QueueControl>(changes, 0).queue.priority_factor, 1U);
   EXPECT_EQ(op_of<QueueControl>(changes, 1).queue.priority_factor, 20U);
   ASSERT_TRUE(read(&basic, {{"slurm.conf", weights + "PriorityType=priority/basic\n"}}).ok());
-  EXPECT_EQ(text_of(basic, ImportReport::kByHand).find("priority_"), std::string::npos);
+  EXPECT_FALSE(has_priority_weights(basic.priorities().applied_to(stored)));
 }
 
 TEST(SlurmImport, PreemptTypeDecidesBetweenQosAndQueues) {
@@ -184,7 +188,8 @@ TEST(SlurmImport, AFileMeansTheSameWithItsDefaultsWrittenOut) {
             saved_queue_lines(op_of<QueueControl>(full.changes({}, {}), 0).queue, true));
   EXPECT_TRUE(queue.requeue);
   EXPECT_EQ(queue.grace_s, 30U);
-  EXPECT_EQ(plain.report().scheduler_settings, full.report().scheduler_settings);
+  EXPECT_TRUE(are_same(plain.priorities().applied_to(default_scheduling()),
+                       full.priorities().applied_to(default_scheduling())));
   const auto differences = [](const SlurmImport& import) {
     std::set<std::string> rows;
     for (const ImportReport::Row& row : import.report().rows)

@@ -123,14 +123,14 @@ TEST(SlurmImport, TheClustersDefaultsForStepsBecomeThoseOfItsQueues) {
   EXPECT_FALSE(import_of("WaitTime=long\nPartitionName=a Nodes=ALL")->report().any_closed);
 }
 
-TEST(SlurmImport, AHalfLifeAloneDoesNotTurnFairShareOn) {
-  const auto sets_half_life = [](const std::string& weight) {
-    const auto import = import_of("PriorityDecayHalfLife=14-0\n" + weight);
-    return import->report().scheduler_settings.count("fair_share_half_life_s") != 0;
+TEST(SlurmImport, SetsFairShareAndBackfill) {
+  const auto settings_of = [](const std::string& conf) {
+    return import_of(conf)->priorities().applied_to(default_scheduling());
   };
-  EXPECT_FALSE(sets_half_life(""));
-  EXPECT_FALSE(sets_half_life("PriorityWeightFairshare=0"));
-  EXPECT_TRUE(sets_half_life("PriorityWeightFairshare=1"));
+  EXPECT_TRUE(are_same(settings_of("PartitionName=a Nodes=ALL"), default_scheduling()));
+  EXPECT_EQ(settings_of("PriorityDecayHalfLife=14-0").fair_share_half_life_s, 14U * 86'400);
+  EXPECT_EQ(settings_of("PriorityType=priority/basic").fair_share_half_life_s, 0U);
+  EXPECT_EQ(settings_of("SchedulerType=sched/builtin").backfill, "none");
 }
 
 }  // namespace

@@ -38,6 +38,7 @@ absl::StatusOr<int> run_config_keys(const Context& context) {
   add_key_table<License>("[licenses.NAME]", &tables);
   add_key_table<Reservation>("[reservations.NAME]", &tables);
   add_key_table<Pool>("[pools.NAME]", &tables);
+  add_key_table<Scheduling>("[scheduling]", &tables);
   if (context.json) {
     print_json({{"tables", std::move(tables)}});
     return kOk;

@@ -8,6 +8,7 @@
 #include "controller/state/tables/roles.h"
 #include "controller/state/tables/tables.h"
 #include "model/configuration/records.h"
+#include "model/configuration/scheduling.h"
 #include "model/fit/parts.h"
 #include "model/types/size.h"
 
@@ -98,6 +99,7 @@ class OldValues {
   void operator()(const ConfigChange& change) {
     if (change.check_only) return;
     add(Kind::kCluster, "cluster", "");
+    if (!change.put.scheduling.empty()) add(Kind::kPolicy, kSchedulingKey, kSchedulingKey);
     const auto add_one = [this](const auto& record) { add_record(record); };
     each_record(change.remove, add_one);
     each_record(change.put, add_one);

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
 #include "model/configuration/records.h"
+#include "model/configuration/scheduling.h"
 #include "model/types/size.h"
 
 namespace xce::state {
@@ -45,6 +46,11 @@ void each_stored_record(const Tables& tables, const Visit& visit, const AtPolici
   if (!tables.policies.topology().empty()) visit(tables.policies.topology());
 }
 
+Rare<Scheduling> stored_scheduling(const Tables& tables) {
+  const Policy* const policy = tables.policies.find(kSchedulingKey);
+  return policy == nullptr ? Rare<Scheduling>() : policy->scheduling;
+}
+
 auto adding_to(Hash128* hash, const Tables& tables) {
   return [hash, &tables](const auto& record) {
     tables.count_progress();
@@ -61,7 +67,9 @@ uint64_t digest_with(const Tables& tables, uint64_t sum_of_policies) {
     if (tables.follows(rule::kBoundedWork)) return;
     for (const auto& [key, policy] : tables.policies.all()) visit_policy(policy, add);
   });
-  const uint64_t others = settings_hash(tables.access) + settings_hash(tables.host_weights.lists());
+  const uint64_t others = settings_hash(tables.access) +
+                          settings_hash(tables.host_weights.lists()) +
+                          settings_hash(stored_scheduling(tables));
   return std::max<uint64_t>(hash.a + sum_of_policies + others, 1);
 }
 
@@ -85,7 +93,7 @@ void PolicyHashes::update(const Tables& tables, const std::string& key) {
     hashes_.erase(old);
   }
   const Policy* const policy = tables.policies.find(key);
-  if (policy == nullptr || policy->kind == PolicyKind::kTopology) return;
+  if (policy == nullptr || policy->kind == PolicyKind::kTopology || key == kSchedulingKey) return;
   Hash128 hash;
   visit_policy(*policy, adding_to(&hash, tables));
   sum_ += hashes_[key] = hash.a;
@@ -112,6 +120,7 @@ ConfigPage read_configuration(const Tables& tables, PolicyHashes* hashes, const 
   page.configuration.cluster_name = tables.cluster_name;
   if (after.empty()) page.configuration.access = tables.access;
   if (after.empty()) page.configuration.host_weights = tables.host_weights.lists();
+  page.configuration.scheduling = stored_scheduling(tables);
   next_after->clear();
   size_t position = 0, bytes = 0;
   const auto add = [&](const auto& record) {

@@ -19,6 +19,8 @@ class Difference:
 
 
 DIFFERENCES = [
+    Difference("^xce_scheduler --help", "^--(preempt|guarantees)-", "`preempt_for_limits`"),
+    Difference("^xce import --help", "^--scheduler-config", "`xce import --scheduler-config`"),
     Difference("^xcecd --help", "^--max-launch-failures", "`--max-launch-failures` is gone"),
     Difference("^xce cluster compatibility", "", "`xce cluster compatibility` are gone"),
     Difference("^xce_controller --help", "^--initial-(base|compat)", "`--initial-base-release`"),

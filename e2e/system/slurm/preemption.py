@@ -1,17 +1,13 @@
 #!/usr/bin/env python3
 """Several partitions, preemption by QOS, guarantees, minimum run times and priority weights."""
 
-import os
 import pathlib
-import socket
-import subprocess
 import sys
 
 import cases
 from checks import await_state, eventually, expect, expect_match, submit
 
 SLEEP = "-o /dev/null --wrap 'sleep 600'"
-SCHEDULER = pathlib.Path("scheduler/xce_scheduler").absolute()
 
 
 def a_job_starts_in_the_partition_that_has_room(folder: pathlib.Path) -> None:
@@ -74,36 +70,21 @@ def an_account_takes_its_guarantee_back(folder: pathlib.Path) -> None:
     cases.sh(f"scancel {borrower}", folder)
 
 
-def stop_the_sites_scheduler() -> None:
-    """As a standby, it could take over after a stall. No later case has a scheduler."""
-    with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as site:
-        site.connect(os.environ["XCE_SITE_CONTROL"])
-        site.send(b"stop scheduler")
-        if site.recv(4096) != b"ok":
-            raise cases.Failed("the site's scheduler still runs")
-
-
 def imported_weights_order_the_jobs(folder: pathlib.Path) -> None:
     expect_match(folder, "sprio -w 2>&1", "has no priority weights", code=1)
     (folder / "slurm.conf").write_text("PriorityWeightJobSize=6400\n")
-    cases.sh("cp /etc/xce/xce.toml .", folder)
-    cases.sh("xce import slurm.conf --scheduler-config xce.toml --apply", folder)
+    cases.sh("xce import slurm.conf --apply", folder)
     blocker = submit(folder, f"-p short -N2 --exclusive {SLEEP}")
     await_state(folder, blocker, "RUNNING")
     small = submit(folder, f"-p short {SLEEP}")
     wide = submit(folder, f"-p short -N2 -c16 {SLEEP}")
-    stop_the_sites_scheduler()
-    command = [str(SCHEDULER), "--config", "xce.toml", "--name", "weighted"]
-    with subprocess.Popen(command, cwd=folder, stderr=subprocess.DEVNULL) as scheduler:
-        try:
-            eventually(folder, "sprio -wh -o '%i %A %J'", "Weights 0 6400")
-            eventually(folder, "sprio -h -o '%i %Y %J'", f"{small} 850 850\n{wide} 3200 3200")
-            expect_match(folder, "sprio", r"PRIORITY +SITE +JOBSIZE$")
-            cases.sh(f"scancel {blocker}", folder)
-            await_state(folder, wide, "RUNNING")
-            expect(folder, f"squeue -h -j {small} -o %T", "PENDING")
-        finally:
-            scheduler.terminate()
+    eventually(folder, "sprio -wh -o '%i %A %J'", "Weights 0 6400")
+    eventually(folder, "sprio -h -o '%i %Y %J'", f"{small} 850 850\n{wide} 3200 3200")
+    expect_match(folder, "scontrol show config", r"PriorityWeightJobSize += 6400")
+    expect_match(folder, "sprio", r"PRIORITY +SITE +JOBSIZE$")
+    cases.sh(f"scancel {blocker}", folder)
+    await_state(folder, wide, "RUNNING")
+    expect(folder, f"squeue -h -j {small} -o %T", "PENDING")
     cases.sh(f"scancel {small} {wide}", folder)
 
 

@@ -67,7 +67,7 @@ backup:
 
 # There are always two schedulers, of which one stands by.
 scheduler:
-  # Further flags of xce_scheduler.
+  # Further flags of xce_scheduler. Set the scheduling policy with `xce config apply` instead.
   flags: []
   resources:
     requests: {cpu: 100m, memory: 256Mi}

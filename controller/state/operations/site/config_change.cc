@@ -17,8 +17,10 @@
 #include "model/codes/access.h"
 #include "model/codes/compatibility.h"
 #include "model/codes/mistakes.h"
+#include "model/codes/scheduling.h"
 #include "model/codes/site.h"
 #include "model/configuration/records.h"
+#include "model/configuration/scheduling.h"
 #include "model/types/cluster_name.h"
 
 namespace xce::state {
@@ -121,6 +123,10 @@ Result change_config(ApplyContext& context, const Command& command, const Config
   const std::string& cluster_name = change.put.cluster_name;
   if (!cluster_name.empty() && !is_cluster_name(cluster_name))
     return refuse(code::kInvalidClusterName(kMaxClusterNameBytes));
+  if (!change.remove.scheduling.empty()) return refuse(code::kSchedulingNotRemovable());
+  const Rare<Scheduling>& scheduling = change.put.scheduling;
+  if (CodedText why = check_scheduling(scheduling); !scheduling.empty() && !why.empty())
+    return refuse(why);
   AccessPolicy access =
       authz::changed_policy(context.tables.access, change.put.access, change.remove.access);
   if (CodedText why = authz::check_policy(access); !why.empty()) return refuse(why);
@@ -148,6 +154,8 @@ Result change_config(ApplyContext& context, const Command& command, const Config
   if (!slurm_release.empty()) context.tables.slurm_release = slurm_release;
   if (!change.remove.cluster_name.empty()) context.tables.cluster_name.clear();
   if (!cluster_name.empty()) context.tables.cluster_name = cluster_name;
+  if (!scheduling.empty())
+    context.touch(context.tables.policies.put(xce::policy_with(scheduling.get())));
   each_record(change.remove, [&context](const auto& record) { erase_record(context, record); });
   each_record(put, [&context](const auto& record) { store_record(context, record); });
   if (changes_weights || !put.topology.empty() || !change.remove.topology.empty())

@@ -6,6 +6,7 @@
 
 #include "controller/state/testing/state_testutil.h"
 #include "model/configuration/generator_testutil.h"
+#include "model/configuration/scheduling.h"
 
 namespace xce::state {
 namespace {
@@ -72,6 +73,31 @@ TEST_F(ConfigChangeTest, StoresEverySettingOfAnyConfiguration) {
     ASSERT_EQ(settings_hash(read().configuration), settings_hash(wanted)) << seed;
     ASSERT_THAT(state.check_invariants(), testing::IsEmpty());
   }
+}
+
+TEST(SchedulingSettings, ASchedulerStoresOnlyTheFirstAndAnAdministratorAny) {
+  Cluster c(since(kVersion08));
+  const auto page = [&c] {
+    std::string after;
+    return c.state.configuration("", &after);
+  };
+  const Identity scheduler = a_daemon(Role::kScheduler, "s");
+  const uint64_t first_digest = page().digest;
+  Scheduling settings = default_scheduling();
+  settings.backfill = "easy";
+  ASSERT_EQ(c.run(scheduler, PolicyControl{false, xce::policy_with(settings)}).message, "");
+  EXPECT_NE(page().digest, first_digest);
+  settings.backfill = "none";
+  EXPECT_NE(c.run(scheduler, PolicyControl{false, xce::policy_with(settings)}).status, 0);
+  EXPECT_EQ(page().configuration.scheduling->backfill, "easy");
+  ConfigChange change, removal;
+  change.put.scheduling = removal.remove.scheduling = settings;
+  ASSERT_EQ(c.run(root(), change).message, "");
+  EXPECT_NE(c.run(root(), removal).status, 0);
+  settings.backfill = "hard";
+  change.put.scheduling = settings;
+  EXPECT_THAT(c.run(root(), change).message.text(), testing::StartsWith("backfill must be"));
+  EXPECT_EQ(page().configuration.scheduling->backfill, "none");
 }
 
 TEST_F(ConfigChangeTest, OneBadRecordChangesNothingAndIsNamed) {

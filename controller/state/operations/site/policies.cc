@@ -23,8 +23,10 @@
 #include "model/codes/pools.h"
 #include "model/codes/racks.h"
 #include "model/codes/rights.h"
+#include "model/codes/scheduling.h"
 #include "model/codes/site.h"
 #include "model/configuration/pool_rules.h"
+#include "model/configuration/scheduling.h"
 #include "model/configuration/topology_check.h"
 
 namespace xce::state {
@@ -82,6 +84,7 @@ Policy trimmed(const Policy& from) {
   if (from.kind == PolicyKind::kLicense) to.license = from.license;
   if (from.kind == PolicyKind::kTopology) to.topology = from.topology;
   if (from.kind == PolicyKind::kPool) to.pool = from.pool;
+  if (from.kind == PolicyKind::kScheduling) to.scheduling = from.scheduling;
   to.license.used = 0;
   used_of(to).clear();
   return to;
@@ -235,7 +238,10 @@ Result check_policy(const Tables& tables, const PolicyTable& policies, const Pol
     case PolicyKind::kLicense:
       if (!is_qualified_name(policy.license.name)) return refuse(code::kInvalidLicenseName());
       return {};
-    case PolicyKind::kScheduling: break;
+    case PolicyKind::kScheduling: {
+      const CodedText why = check_scheduling(policy.scheduling);
+      return why.empty() ? Result() : refuse(why);
+    }
     case PolicyKind::kTopology:
     case PolicyKind::kPool: {
       const CodedText why =
@@ -260,6 +266,12 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
   Policy wanted = trimmed(control.policy);
   const std::string key = key_of(wanted);
   const Policy* const there = policies.find(key);
+  if (wanted.kind == PolicyKind::kScheduling) {
+    if (control.remove) return refuse(code::kSchedulingNotRemovable());
+    // A scheduler offers only initial settings, so that a failover changes nothing.
+    if (there != nullptr && command.who.role == Role::kScheduler)
+      return refuse(code::kSchedulingAlreadyStored());
+  }
   if (there != nullptr && !control.remove) keep_omitted_fields(control, *there, &wanted);
   if (is_delegated) {
     Result denial = check_delegation(context.tables, command.who, control, wanted.association);

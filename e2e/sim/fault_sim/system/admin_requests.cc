@@ -12,6 +12,7 @@
 #include "e2e/sim/fault_sim/system/requests.h"
 #include "model/accounting/inheritance.h"
 #include "model/accounting/quota.h"
+#include "model/configuration/scheduling.h"
 #include "model/types/reservation.h"
 
 namespace xce::sim {
@@ -323,6 +324,11 @@ AdminRequest apply_configuration(Caller& caller) {
     change.put.topology = make_topology(caller.scene.setup, caller.random.next());
   if (caller.random.one_in(2))
     change.put.host_weights.push_back({some_host(caller), few(caller.random, 3)});
+  if (change.put.licenses[0].total == 1) {
+    Scheduling settings = default_scheduling();
+    settings.overdue_after_s += change.put.queues[0].max_running;
+    change.put.scheduling = std::move(settings);
+  }
   change.check_only = caller.random.one_in(5);
   if (caller.random.below(12) % 3 != 0)
     change.put.slurm_release = change.put.queues[0].max_running % 2 == 0 ? "24.11" : "25.11";

@@ -20,7 +20,7 @@ HOSTS = {"n[1-2]": ("n1", "n2"), "n3": ("n3",)}  # by the node lines of generate
 @dataclasses.dataclass
 class Imported:
     rows: list[dict[str, Any]]  # of the import's report
-    settings: str  # the cluster's, and then the scheduler's
+    settings: str
     shown: dict[str, str]  # by scontrol: config, partitions and nodes
 
 
@@ -37,7 +37,7 @@ def import_into_cluster(
 ) -> Imported:
     """Needs root."""
     with tempfile.TemporaryDirectory() as folder:
-        for name, text in {**files, "xce.toml": ""}.items():
+        for name, text in files.items():
             pathlib.Path(folder, name).write_text(text)
         launcher = Launcher(pathlib.Path(folder), built, {"HOME": folder})
 
@@ -53,11 +53,9 @@ def import_into_cluster(
 
         try:
             launcher.start_controller("c1")
-            options = "--slurm-release 24.11 --scheduler-config xce.toml --apply --json"
+            options = "--slurm-release 24.11 --apply --json"
             rows = json.loads(run("cli/xce", f"import slurm.conf {options}"))["import"]
-            settings = (
-                run("cli/xce", "config export") + pathlib.Path(folder, "xce.toml").read_text()
-            )
+            settings = run("cli/xce", "config export")
             if not with_hosts:
                 return Imported(rows, settings, {})
             start_advised_workers(launcher, rows)
