@@ -79,6 +79,7 @@ void register_ledger(Registry* registry);        // ledger correct, ledger corre
 void register_wait(Registry* registry);          // wait
 void register_why(Registry* registry);           // why
 void register_logs(Registry* registry);          // logs
+void register_cp(Registry* registry);            // cp
 void register_control(Registry* registry);       // kill hold release suspend resume requeue modify
 void register_checkpoint(Registry* registry);    // checkpoint, progress
 void register_queues(Registry* registry);        // queues, queue add modify ...

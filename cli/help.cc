@@ -27,7 +27,7 @@ struct CommandTopic {
 constexpr CommandTopic kCommandTopics[] = {
     {"Try it", "up down", ""},
     {"Run", "run submit", "alloc checkpoint progress"},
-    {"Watch", "jobs job why logs wait top", "history"},
+    {"Watch", "jobs job why logs cp wait top", "history"},
     {"Change", "kill requeue modify", "hold release suspend resume"},
     {"Look up", "hosts queues report", "codes version login token"},
     {"Set up a cluster", "", "setup join pki import doctor cluster audit"},
@@ -48,7 +48,7 @@ constexpr std::pair<const char*, const char*> kJobOptionTopics[] = {
      "spread-segments consolidate-segments exclusive-racks"},
     {"When to start",
      "begin hold priority array-limit after afternotok afterany aftercorr singleton calendar"},
-    {"Files and environment", "input error append workdir env export-none"},
+    {"Files and environment", "input error append workdir upload snapshot env export-none"},
     {"Failures and restarts",
      "retries retry-on retry-delay retry-memory requeue expedite no-restart no-kill warn grace "
      "progress-timeout submit-key"},

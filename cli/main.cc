@@ -147,6 +147,7 @@ constexpr CommandGroup kGroups[] = {
     {register_wait, "wait"},
     {register_why, "why"},
     {register_logs, "logs"},
+    {register_cp, "cp"},
     {register_control, "kill hold release suspend resume requeue modify"},
     {register_checkpoint, "checkpoint progress"},
     {register_queues, "queues queue"},

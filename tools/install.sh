@@ -96,7 +96,7 @@ if [ $part = all ]; then
     put 755 "$built/$daemon" "sbin/${daemon##*/}"
     from_help "man/man8/${daemon##*/}.8" man "$built/$daemon" 8 "$version"
   done
-  for part_of_worker in shepherd/xce_shepherd shepherd/xce_pam_session step/xce_step; do
+  for part_of_worker in files/xce_files shepherd/xce_shepherd shepherd/xce_pam_session step/xce_step; do
     put 755 "$built/worker/$part_of_worker" "libexec/xce/${part_of_worker##*/}"
   done
   put 644 "$built/worker/ssh/pam_xce.so" libexec/xce/pam_xce.so

@@ -34,6 +34,7 @@
 #include "common/net/own_address.h"
 #include "libxce/client/operations.h"
 #include "worker/agent/connector.h"
+#include "worker/agent/file_streams.h"
 #include "worker/agent/former_jobs.h"
 #include "worker/agent/identity.h"
 #include "worker/agent/load_meter.h"
@@ -271,6 +272,7 @@ int prepare(Options* options, JobSettings* settings) {
   *settings = job_settings(*options);
   if (!choose_users(*options, settings)) return 2;
   options->data_dir = absolute(options->data_dir);
+  if (!options->upload_dir.empty()) options->upload_dir = absolute(options->upload_dir);
   if (!options->private_tmp.empty()) options->private_tmp = absolute(options->private_tmp);
   if (options->check_report.empty() && !lock_data_dir(options->data_dir)) return 1;
   if (const absl::Status old = refuse_unsupported_shepherds(options->data_dir); !old.ok()) {
@@ -373,7 +375,13 @@ int run(Options options) {
   std::random_device random;
   const uint64_t instance = (uint64_t{random()} << 32) | random();
   std::atomic<int> exit_status{0};
-  OutputReader logs(&link, &supervisor, settings);
+  FileStreams streams({options.name, options.upload_dir, options.upload_limit_mb,
+                       options.upload_days, settings, [&supervisor](JobId job) {
+                         const auto files = supervisor.output_files(job);
+                         return files && !files->ended;
+                       }});
+  OutputReader logs(&link, &supervisor, settings,
+                    [&streams](const OutputQuery& query) { return streams.open(query); });
   Connector::Options for_connector;
   for_connector.host = host_attrs(options, *worker, processors.get());
   for_connector.host.data_dir_id = *directory;

@@ -220,6 +220,16 @@ ParsedOptions parse_options(int argc, char** argv) {
   app.add_option("--private-tmp", o.private_tmp,
                  "give each job its own /tmp and /dev/shm, stored below this directory and removed "
                  "when the job ends; requires root");
+  app.add_option("--upload-dir", o.upload_dir,
+                 "shared directory for 'xce submit --upload', in which every user may create a "
+                 "directory; default: each user's ~/.local/share/xce/uploads");
+  app.add_option("--upload-limit-mb", o.upload_limit_mb, "largest upload, in MiB")
+      ->check(CLI::Range(1, 1 << 30))
+      ->capture_default_str();
+  app.add_option("--upload-days", o.upload_days,
+                 "days after which unused uploads and their jobs' directories expire")
+      ->check(CLI::Range(1, 36500))
+      ->capture_default_str();
   app.add_flag(
       "--limit-cpus,!--no-limit-cpus", o.limit_cpus,
       "limit each job to the CPUs that it requested, if cgroups are available (on by default)");

@@ -23,6 +23,8 @@ struct Options {
   std::string jobs_unit;    // runtime directory of xce-jobs.service; "": jobs stay below the worker
   std::string private_tmp;  // parent of each job's own /tmp and /dev/shm; "": they are shared
   std::string worker_id;    // stands for the data directory's own number
+  std::string upload_dir;   // parent of the users' uploads; "": their home directories
+  uint32_t upload_limit_mb = 2048, upload_days = 30;
   bool limit_cpus = true, limit_memory = true;
   uint32_t max_processes = 4096;
   uint32_t processes_per_extra_cpu = 512;

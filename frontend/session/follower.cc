@@ -5,6 +5,7 @@
 #include <xce/errnox.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -27,31 +28,20 @@ constexpr int kLogPauseMs = 200;           // when output cannot be waited for
 constexpr uint32_t kLogWaitMs = 500;       // that a worker keeps a question; Ctrl-C waits as long
 constexpr int kLogPatienceMs = 10000;      // for a worker that looks for the new primary
 constexpr int kLogPatienceEndedMs = 2000;  // for the output of a job that has ended
-constexpr uint32_t kOutputChunkBytes = 256 * 1024;
+constexpr uint32_t kOutputChunkBytes = 1024 * 1024;
 constexpr size_t kComparedBytes = 1024;  // to recognize an output file
+constexpr size_t kLongestLineBytes = 64 * 1024;  // behind one label
+constexpr int kArrayPauseMs = 250;
+constexpr int64_t kLateEndMs = 5000;  // a task whose end is reported later is found at the very end
 
 }  // namespace
 
-absl::Status OutputReader::pump(Session& session, bool follow, uint32_t wait_ms) {
-  const std::string what = absl::StrCat("cannot read the output of job ", job_id_);
-  while (interrupted() == 0) {
-    OutputChunk chunk;
-    bool away = false;  // the worker, not the controllers: the job may end without it
+absl::Status OutputReader::pump(JobOutput& output, const Job& job, bool follow, uint32_t wait_ms) {
+  for (int pieces = 0; interrupted() == 0; ++pieces) {
     const size_t overlap = fallback_offset_ ? last_bytes_.size() : 0;
     const OutputRequest request{job_id_, stream_, offset_ - overlap, kOutputChunkBytes,
-                                overlap == 0 ? wait_ms : 0};
-    const auto op = [&](xcecli_ctx_t ctx) {
-      const int rc = client::output(ctx, request, &chunk);
-      away = rc == -E_XCE_BUSY;
-      return away ? 0 : rc;
-    };
-    RETURN_IF_ERROR((follow ? session.follow(what, 0, op) : session.call(what, op)).status());
-    if (away) return session.error(what, -E_XCE_BUSY);
-    if (chunk.status != 0) {
-      const std::string detail =
-          chunk.message.empty() ? xce_strerror(chunk.status) : printable(chunk.message.text());
-      return absl::Status(code_of(chunk.status), absl::StrCat(what, ": ", detail));
-    }
+                                overlap == 0 && pieces == 0 ? wait_ms : 0};
+    ASSIGN_OR_RETURN(OutputChunk chunk, output.read(job, request, follow));
     const std::optional<uint64_t> fallback = std::exchange(fallback_offset_, std::nullopt);
     if (fallback && !absl::StartsWith(chunk.data, last_bytes_)) {
       offset_ = *fallback;
@@ -59,17 +49,35 @@ absl::Status OutputReader::pump(Session& session, bool follow, uint32_t wait_ms)
       continue;
     }
     chunk.data.erase(0, overlap);
-    last_bytes_ += chunk.data;
+    last_bytes_.append(chunk.data, chunk.data.size() - std::min(chunk.data.size(), kComparedBytes));
     last_bytes_.erase(0, last_bytes_.size() - std::min(last_bytes_.size(), kComparedBytes));
-    if (fd_ == 1)
-      print(chunk.data);
-    else
-      write_all(fd_, chunk.data);  // nobody reads our standard error: not worth dying of
+    copy(chunk.data);
     offset_ += chunk.data.size();
     // A short piece ends where the output ends now.
     if (overlap + chunk.data.size() < kOutputChunkBytes || chunk.eof) return absl::OkStatus();
   }
   return absl::OkStatus();
+}
+
+void OutputReader::copy(std::string_view bytes) {
+  std::string lines;
+  while (!label_.empty() && !bytes.empty()) {
+    const std::string_view piece = bytes.substr(0, kLongestLineBytes - open_line_.size());
+    const size_t end = piece.find('\n');
+    open_line_.append(piece.substr(0, end));
+    bytes.remove_prefix(end == std::string::npos ? piece.size() : end + 1);
+    if (end != std::string::npos || open_line_.size() == kLongestLineBytes)
+      absl::StrAppend(&lines, label_, std::exchange(open_line_, ""), "\n");
+  }
+  if (!label_.empty()) bytes = lines;
+  if (fd_ == 1)
+    print(bytes);
+  else
+    write_all(fd_, bytes);  // nobody reads our standard error: not worth dying of
+}
+
+void OutputReader::finish() {
+  if (!open_line_.empty()) copy("\n");
 }
 
 // A later attempt appends to the same file, unless that was removed or its host has another one.
@@ -87,10 +95,11 @@ void OutputReader::continue_with(const Job& job, bool same_host) {
 namespace {
 
 // The first error; the other readers are served all the same.
-absl::Status pump_all(Session& session, std::vector<OutputReader>* readers, uint32_t wait_ms) {
+absl::Status pump_all(JobOutput& output, const Job& job, std::vector<OutputReader>* readers,
+                      uint32_t wait_ms) {
   absl::Status first;
   for (OutputReader& reader : *readers) {
-    const absl::Status status = reader.pump(session, true, wait_ms);
+    const absl::Status status = reader.pump(output, job, true, wait_ms);
     if (first.ok()) first = status;
   }
   return first;
@@ -99,11 +108,18 @@ absl::Status pump_all(Session& session, std::vector<OutputReader>* readers, uint
 // One of the jobs that are followed.
 class Follower {
  public:
-  Follower(FollowedJob job, FollowOptions options) : job_(std::move(job)), options_(options) {}
+  Follower(FollowedJob job, FollowOptions options, JobOutput* output)
+      : job_(std::move(job)), options_(options), output_(output) {}
 
   uint64_t id() const { return job_.id; }
   bool has_output() const { return has_output_; }
+  bool has_ended() const { return seen_ && is_ended(seen_->state); }
   void look_again() { look_again_ = true; }
+  // Takes a record of the job that the caller has read.
+  void see(Job now);
+  void finish() {
+    for (OutputReader& reader : job_.readers) reader.finish();
+  }
   // Reads how the job stands, if that may have changed, and copies its output: what there is, or,
   // of a job that runs, what comes within wait_ms. True: there was some.
   absl::StatusOr<bool> go_on(Session& session, uint32_t wait_ms);
@@ -112,12 +128,13 @@ class Follower {
 
  private:
   absl::Status look(Session& session);
-  void copy_earlier_output(Session& session, const std::string& host);
-  absl::StatusOr<bool> copy(Session& session, uint32_t wait_ms);
+  void copy_earlier_output(const std::string& host);
+  absl::StatusOr<bool> copy(uint32_t wait_ms);
   uint64_t copied() const;
 
   FollowedJob job_;
   const FollowOptions options_;
+  JobOutput* const output_;
   std::optional<Job> seen_;  // the job, as last read
   uint32_t attempt_ = 0;  // whose output is being read
   std::string host_;      // of that attempt
@@ -134,10 +151,10 @@ uint64_t Follower::copied() const {
 
 // The job waits to run again, or its last attempt did not start. The earlier host may well be gone,
 // so its output is tried only once for each change of the job.
-void Follower::copy_earlier_output(Session& session, const std::string& host) {
+void Follower::copy_earlier_output(const std::string& host) {
   if (!host_.empty() && host != host_) return;  // the offsets belong to another host's file
   host_ = host;
-  pump_all(session, &job_.readers, 0).IgnoreError();
+  pump_all(*output_, *seen_, &job_.readers, 0).IgnoreError();
 }
 
 absl::Status Follower::look(Session& session) {
@@ -151,6 +168,11 @@ absl::Status Follower::look(Session& session) {
   if (!now && seen_) stop_job_of_missing_step(session, *seen_);
   if (!now) return forgotten(session, absl::StrCat("job ", job_.id));
   if (is_ended(now->state)) await_verdict_after(session, *now);
+  see(*std::move(now));
+  return absl::OkStatus();
+}
+
+void Follower::see(Job now) {
   seen_ = std::move(now);
   look_again_ = all_read_ = false;
   const Job& job = *seen_;
@@ -165,19 +187,18 @@ absl::Status Follower::look(Session& session) {
     host_ = host;
   }
   has_output_ = has_started;
-  if (place.is_earlier) copy_earlier_output(session, *place.host);
+  if (place.is_earlier) copy_earlier_output(*place.host);
   if (options_.explain_waiting && !told_stuck_ && is_stuck(job)) {
     complain(stuck_words(job));
     told_stuck_ = true;
   }
-  return absl::OkStatus();
 }
 
-absl::StatusOr<bool> Follower::copy(Session& session, uint32_t wait_ms) {
+absl::StatusOr<bool> Follower::copy(uint32_t wait_ms) {
   const bool ended = is_ended(seen_->state);
   const long long before_ms = steady_ms();
   const uint64_t before = copied();
-  const absl::Status status = pump_all(session, &job_.readers, ended ? 0 : wait_ms);
+  const absl::Status status = pump_all(*output_, *seen_, &job_.readers, ended ? 0 : wait_ms);
   all_read_ = status.ok();
   if (status.ok()) {
     failing_since_ = 0;
@@ -200,7 +221,7 @@ absl::StatusOr<bool> Follower::go_on(Session& session, uint32_t wait_ms) {
     RETURN_IF_ERROR(look(session));
   }
   if (!has_output_ || end().has_value()) return false;
-  return copy(session, wait_ms);
+  return copy(wait_ms);
 }
 
 std::optional<EndedJob> Follower::end() const {
@@ -213,13 +234,14 @@ std::optional<EndedJob> Follower::end() const {
 
 absl::StatusOr<std::vector<EndedJob>> follow_jobs(Session& session, std::vector<FollowedJob> jobs,
                                                   FollowOptions options) {
+  JobOutput job_output(&session);
   std::vector<Follower> followers;
   std::vector<JobId> ids;
   size_t readers = 0;
   for (FollowedJob& job : jobs) {
     ids.push_back(job.id);
     readers += job.readers.size();
-    followers.emplace_back(std::move(job), options);
+    followers.emplace_back(std::move(job), options, &job_output);
   }
   // Only one can be waited for at a time; several are asked in turn.
   const uint32_t output_wait_ms = readers == 1 ? kLogWaitMs : 0;
@@ -242,6 +264,53 @@ absl::StatusOr<std::vector<EndedJob>> follow_jobs(Session& session, std::vector<
     if (ends.size() == followers.size()) return ends;
     const bool waited = output_wait_ms != 0 && steady_ms() - began >= output_wait_ms / 2;
     wait_ms = !output ? Session::kLookAnywayMs : some || waited ? 0 : kLogPauseMs;
+  }
+}
+
+absl::Status follow_array(Session& session, JobId array, const std::set<JobId>& only,
+                          const std::function<OutputReader(JobOutput&, const Job&)>& reader_of) {
+  JobOutput output(&session);
+  std::map<JobId, Follower> followers;
+  std::set<JobId> finished;
+  bool any_alive = true;
+  const auto take = [&](const Job& task) {
+    const auto wanted = only.lower_bound(task.id);
+    if (!only.empty() && (wanted == only.end() || *wanted >= task.id + task.tasks)) return true;
+    if (!is_ended(task.state)) {
+      any_alive = true;
+    } else if (finished.count(task.id) != 0) {
+      return true;
+    }
+    if (followers.count(task.id) == 0) {
+      if (task.start_ms == 0 && !output_place(task).is_earlier) return true;
+      followers.try_emplace(task.id, FollowedJob{task.id, {reader_of(output, task)}},
+                            FollowOptions{false, false}, &output);
+    }
+    followers.at(task.id).see(task);
+    return true;
+  };
+  JobFilter alive, ended;
+  alive.array_id = ended.array_id = array;
+  alive.states = kAliveStates;
+  ended.states = kEndedStates;
+  while (true) {
+    if (std::exchange(any_alive, false)) {
+      const int64_t now_ms = session.now_ms().value_or(0);
+      RETURN_IF_ERROR(session.follow_all_jobs(alive, 0, take));
+      if (!any_alive) ended.since_ms = 0;
+      RETURN_IF_ERROR(session.follow_all_jobs(ended, 0, take));
+      ended.since_ms = std::max(ended.since_ms, now_ms - kLateEndMs);
+    }
+    for (auto next = followers.begin(); next != followers.end();) {
+      const auto one = next++;
+      RETURN_IF_ERROR(one->second.go_on(session, 0).status());
+      if (!one->second.end() && (any_alive || one->second.has_ended())) continue;
+      one->second.finish();
+      finished.insert(one->first);
+      followers.erase(one);
+    }
+    if (!any_alive && followers.empty()) return absl::OkStatus();
+    session.pause(kArrayPauseMs + static_cast<int>(followers.size()));
   }
 }
 

@@ -27,6 +27,10 @@
 #include "model/schema/client.capnp.h"
 #include "xce/client.h"
 
+namespace xce::files {
+class OutputStreams;
+}
+
 namespace xce::client {
 
 // The name of the user that this process runs as, or its number when it has no name. nullopt: the
@@ -186,6 +190,9 @@ struct xcecli_ctx final : public xce::client::Context {
   using Context::Context;
   int run(xce::client::Operation* op);
   int thread_deadline_ms() const;  // as set by xcecli_set_deadline()
+
+  std::once_flag has_output_streams;
+  std::shared_ptr<xce::files::OutputStreams> output_streams;  // see file_calls.h
 };
 
 #endif  // XCE_LIBXCE_CLIENT_CONTEXT_H_

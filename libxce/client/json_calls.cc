@@ -15,6 +15,7 @@
 #include "common/calendar/time_text.h"
 #include "libxce/client/access.h"
 #include "libxce/client/corrections.h"
+#include "libxce/client/file_calls.h"
 #include "libxce/client/json_mistakes.h"
 #include "libxce/client/json_settings.h"
 #include "libxce/client/listed_reservations.h"
@@ -369,6 +370,9 @@ const struct {
     {"jobinfo", job_info},
     {"arrayinfo", array_info},
     {"joblog", job_output},
+    {"joboutput", [](JsonCall* c) { return copy_output_json(c->ctx, c->request, &c->answer); }},
+    {"login", [](JsonCall* c) { return login_json(c->request, &c->answer); }},
+    {"upload", [](JsonCall* c) { return upload_json(c->ctx, c->request, &c->answer); }},
     {"workerlist", [](JsonCall* c) { return list(c, "hosts", hosts); }},
     {"queuelist", [](JsonCall* c) { return list(c, "queues", queues); }},
     {"reservationlist", [](JsonCall* c) { return list(c, "reservations", listed_reservations); }},

@@ -62,6 +62,7 @@ IN_TOOLCHAIN = {
 }
 # These are separate files. A package that bundles one appends its text (packaging/bundle.py).
 SHARED = {
+    "archive": [("libarchive", "BSD-2-Clause")],
     "edit": [("libedit", "BSD-3-Clause")],
     "hwloc": [("hwloc", "BSD-3-Clause")],
     "openssl": [("OpenSSL", "Apache-2.0")],

@@ -187,8 +187,13 @@ ShepherdSpec JobStore::spec_of(const Job& job, const std::optional<UserOnHost>& 
     spec.job.array_id = to.step->array_id;
     spec.job.array_index = to.step->array_index;
   }
-  if (!to.options->slurm)  // Slurm does not set it
+  if (!to.options->slurm) {  // Slurm does not set these
     set_default("OMP_NUM_THREADS", absl::StrCat(std::max(to.cpus / tasks, 1u)), &spec.env);
+    // An empty value is Python's way to turn it off.
+    const auto names_it = [](const std::string& entry) { return entry == "PYTHONUNBUFFERED="; };
+    if (std::none_of(spec.env.begin(), spec.env.end(), names_it))
+      set_default("PYTHONUNBUFFERED", "1", &spec.env);
+  }
   spec.run_as = user.has_value();
   if (spec.run_as) {
     spec.uid = user->uid;

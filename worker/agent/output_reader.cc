@@ -154,7 +154,10 @@ void OutputReader::run() {
 
 void OutputReader::look(Question question) {
   const bool usage = question.query.stream >= Stream::kUsage;
-  Reading reading = usage ? read_usage(question.query) : read(&question);
+  const bool opens = question.query.opens_stream && open_stream_ != nullptr;
+  Reading reading = opens   ? Reading{open_stream_(question.query)}
+                    : usage ? read_usage(question.query)
+                            : read(&question);
   if (reading.again && monotonic_ms() < question.until_ms) {
     keep(std::move(question));
     return;

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -33,10 +34,17 @@ OutputChunk read_output(const std::string& file, uint64_t offset, uint32_t limit
 
 class OutputReader {
  public:
+  // Answers a question for a file stream. It may wait.
+  using OpenStream = std::function<OutputChunk(const OutputQuery&)>;
+
   // `jobs`: as whom they run. Their output is read with the rights of the same user, who may have
   // put anything in its place.
-  OutputReader(client::Link* link, Supervisor* supervisor, JobSettings jobs = {})
-      : link_(link), supervisor_(supervisor), jobs_(std::move(jobs)) {}
+  OutputReader(client::Link* link, Supervisor* supervisor, JobSettings jobs = {},
+               OpenStream open_stream = nullptr)
+      : link_(link),
+        supervisor_(supervisor),
+        jobs_(std::move(jobs)),
+        open_stream_(std::move(open_stream)) {}
   ~OutputReader();
 
   void start();
@@ -77,6 +85,7 @@ class OutputReader {
   client::Link* const link_;
   Supervisor* const supervisor_;
   const JobSettings jobs_;
+  const OpenStream open_stream_;
   Sampler sampler_;
   std::vector<std::thread> threads_;
   absl::Mutex mutex_;

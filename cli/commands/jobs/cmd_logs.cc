@@ -54,14 +54,14 @@ absl::Status print_all(const ReadOutput& read, uint64_t offset) {
   }
 }
 
-absl::Status show_from_worker(Session& session, const Job& job, const LogsOptions& options,
+absl::Status show_from_worker(JobOutput& output, const Job& job, const LogsOptions& options,
                               OutputRange range) {
-  const ReadOutput read = worker_output(session, job.id, options.stream(), range);
+  const ReadOutput read = worker_output(output, job, options.stream(), range);
   ASSIGN_OR_RETURN(const uint64_t offset,
                    first_offset(read, has_output(job) ? options.tail : std::nullopt));
   if (range.end != UINT64_MAX) return print_all(read, offset);
   RETURN_IF_ERROR(
-      OutputReader(job.id, options.stream(), 1, range.begin + offset).pump(session, false));
+      OutputReader(job.id, options.stream(), 1, range.begin + offset).pump(output, job, false));
   return options.attempt == 0 && failed_to_start(job) ? start_error(job) : absl::OkStatus();
 }
 
@@ -84,13 +84,13 @@ bool has_lost_its_host(Session& session, const Job& job, GoneHosts* gone) {
 }
 
 // Prints what the job has written so far.
-absl::Status show_output(Session& session, const Job& job, const LogsOptions& options,
-                         GoneHosts* gone) {
+absl::Status show_output(Session& session, JobOutput& output, const Job& job,
+                         const LogsOptions& options, GoneHosts* gone) {
   OutputRange range;
   if (options.attempt != 0) {
     ASSIGN_OR_RETURN(range, output_of_attempt(job, options.attempt, options.stream()));
   }
-  absl::Status status = show_from_worker(session, job, options, range);
+  absl::Status status = show_from_worker(output, job, options, range);
   if (!absl::IsResourceExhausted(status) || !has_lost_its_host(session, job, gone)) return status;
   if (const OutputPlace place = output_place(job); place.stdout_file->empty()) {
     if (failed_to_start(job)) return start_error(job);
@@ -109,6 +109,7 @@ absl::StatusOr<int> show_tasks(Session& session, const std::vector<Job>& tasks,
   int code = kOk;
   bool any = false;
   GoneHosts gone;
+  JobOutput output(&session);
   for (const Job& task : tasks) {
     if (is_waiting(task.state) && task.starts != 0 && !has_output(task)) {
       complain(absl::StrCat("job ", id_of(task), " waits to run again; the output of its earlier ",
@@ -118,7 +119,7 @@ absl::StatusOr<int> show_tasks(Session& session, const std::vector<Job>& tasks,
     if (attempt_number(task) < options.attempt) continue;
     any = true;
     print(absl::StrCat("==> ", id_of(task), " <==\n"));
-    const absl::Status status = show_output(session, task, options, &gone);
+    const absl::Status status = show_output(session, output, task, options, &gone);
     if (absl::IsUnavailable(status)) return status;
     if (status.ok()) continue;
     complain(std::string(status.message()));
@@ -130,7 +131,8 @@ absl::StatusOr<int> show_tasks(Session& session, const std::vector<Job>& tasks,
 }
 
 absl::StatusOr<int> follow_output(Session& session, const Job& job, const LogsOptions& options) {
-  const ReadOutput read = worker_output(session, job.id, options.stream(), {});
+  JobOutput output(&session);
+  const ReadOutput read = worker_output(output, job, options.stream(), {});
   absl::StatusOr<uint64_t> start = first_offset(read, has_output(job) ? options.tail : std::nullopt);
   if (!start.ok() && is_waiting(job.state)) start = 0;  // the next attempt may run elsewhere
   ASSIGN_OR_RETURN(const uint64_t offset, start);
@@ -143,6 +145,25 @@ absl::StatusOr<int> follow_output(Session& session, const Job& job, const LogsOp
   return kOk;
 }
 
+// --tail applies to the tasks that have started before this command.
+absl::StatusOr<int> follow_tasks(Session& session, const std::vector<Resolved>& named,
+                                 const LogsOptions& options) {
+  std::set<JobId> only;
+  for (const Resolved& one : named)
+    if (!one.array) only.insert(one.id);
+  ASSIGN_OR_RETURN(const int64_t begin_ms, session.now_ms());
+  const auto reader_of = [&](JobOutput& output, const Job& task) {
+    const auto offset = first_offset(worker_output(output, task, options.stream(), {}),
+                                     task.start_ms < begin_ms ? options.tail : std::nullopt);
+    OutputReader reader(task.id, options.stream(), 1, offset.value_or(0));
+    reader.set_label(id_of(task) + ": ");
+    return reader;
+  };
+  RETURN_IF_ERROR(
+      follow_array(session, named[0].array ? named[0].id : named[0].array_id, only, reader_of));
+  return kOk;
+}
+
 absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options) {
   if (options.follow && (options.selects() || options.attempt != 0))
     return absl::InvalidArgumentError(
@@ -150,7 +171,7 @@ absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options)
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   ASSIGN_OR_RETURN(const auto found, resolve_all(*session, {options.job}));
   const bool several = found.size() > 1 || found[0].array;
-  if (several && options.follow) return resolve_one(*session, options.job).status();
+  if (several && options.follow) return follow_tasks(*session, found, options);
   ASSIGN_OR_RETURN(const auto jobs, records_of(*session, found, options.filter, options.causes));
   if (several || options.selects()) return show_tasks(*session, jobs, options);
   const std::string& id = found[0].text;
@@ -164,7 +185,8 @@ absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options)
                      " and has no output yet; wait for output with 'xce logs -f ", id,
                      "', or see why the job is waiting with 'xce job ", id, "'"));
   }
-  RETURN_IF_ERROR(show_output(*session, jobs[0], options, &gone));
+  JobOutput output(session.get());
+  RETURN_IF_ERROR(show_output(*session, output, jobs[0], options, &gone));
   return kOk;
 }
 
@@ -177,6 +199,7 @@ void register_logs(Registry* registry) {
       "  xce logs -f 17     follow it until the job ends\n"
       "  xce logs -e 17     standard error, if it has a separate file\n"
       "  xce logs 20[3]     one array task; 'xce logs 20' shows all tasks\n"
+      "  xce logs -f 20     follow all tasks; each line begins with its task\n"
       "  xce logs 20 --state failed --tail 5   the last lines of each failed task\n"
       "  xce logs 17 --attempt 2               only what the second attempt wrote",
       run_logs);

@@ -43,6 +43,7 @@ constexpr char kSubmitExamples[] =
     "  xce submit --sheet s.csv job.sh      one task per row; 'id' sets XCE_ROW_ID\n"
     "  xce submit --afterok 17 next.sh      start after job 17 succeeds\n"
     "  xce submit -- gcc -O2 a.c            run a command\n"
+    "  xce submit --upload . job.sh         run in a copy of this directory\n"
     "  xce submit --quiet --wait job.sh     exit with the job's own exit code\n"
     "A script may begin with lines such as\n"
     "  #XCE --cpus 2 --time 10:00 --name simulation\n"
@@ -96,9 +97,10 @@ absl::StatusOr<uint32_t> runs_the_same(Session& session, JobId id, const JobSpec
   return same ? count_of(spec, job) : 0;
 }
 
-absl::StatusOr<Submitted> submit(Session& session, Submission* job) {
+absl::StatusOr<Submitted> submit(Session& session, const SubmitCommand& command, Submission* job) {
   RETURN_IF_ERROR(find_awaited(session, job));
-  ASSIGN_OR_RETURN(const auto spec, job->spec());
+  ASSIGN_OR_RETURN(JobSpec spec, job->spec());
+  RETURN_IF_ERROR(upload_for_new_job(session, command.upload, command.quiet, &spec));
   set_interrupt_note(
       "\n"
       "xce: interrupted while submitting; the job may have been submitted, so check 'xce jobs'\n");
@@ -189,7 +191,7 @@ absl::StatusOr<int> run_submit(const Context& context, const SubmitCommand& comm
   ASSIGN_OR_RETURN(const auto checked, job.spec());
   if (command.dry_run) return run_dry(context, command, checked, &job);
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
-  ASSIGN_OR_RETURN(const auto submitted, submit(*session, &job));
+  ASSIGN_OR_RETURN(const auto submitted, submit(*session, command, &job));
   const bool array = !checked.array.empty();
   report(context, command, array, submitted);
   if (const auto& columns = checked.options->sheet_columns; !columns.empty() && !command.quiet)
@@ -247,6 +249,8 @@ absl::Status check_run(const SubmitCommand& command) {
     return absl::InvalidArgumentError("'xce run' cannot run an array; use 'xce submit'");
   if (!command.job && (command.all_hosts || !command.hosts.empty()))
     return absl::InvalidArgumentError("--host and --all-hosts require --job");
+  if (command.job && command.upload.any())
+    return absl::InvalidArgumentError("a step runs in its job's directory; use 'xce cp' instead");
   if (command.all_hosts && !command.hosts.empty())
     return absl::InvalidArgumentError("--host and --all-hosts cannot be used together");
   if (command.has_tasks() && (command.all_hosts || !command.hosts.empty()))
@@ -338,7 +342,7 @@ absl::StatusOr<int> run_run(Context context, const SubmitCommand& command) {
   if (command.job.has_value()) {
     RETURN_IF_ERROR(step_into(*session, command, &job));
   }
-  ASSIGN_OR_RETURN(const auto submitted, submit(*session, &job));
+  ASSIGN_OR_RETURN(const auto submitted, submit(*session, command, &job));
   remember_interrupt();
   return follow(*session, command, !spec.stderr_path.empty(), submitted);
 }
@@ -349,6 +353,7 @@ void register_submit(Registry* registry) {
   auto [submit, submitted] = registry->add_with<SubmitCommand>(
       "submit", "submit a script or a command as a job", kSubmitExamples, run_submit);
   add_submit_options(submit.app, &submitted.options);
+  add_upload_options(submit.app, &submitted.upload);
   CLI::Option* const wait = submit.app->add_flag(
       "--wait,-W", submitted.wait, "wait for the job to finish, and exit with its exit code");
   submit.app
@@ -366,6 +371,7 @@ void register_run(Registry* registry) {
   auto [run, followed] = registry->add_with<SubmitCommand>(
       "run", "submit a job, show its output, and exit with its exit code", kRunExamples, run_run);
   add_submit_options(run.app, &followed.options);
+  add_upload_options(run.app, &followed.upload);
   run.app->add_flag("--quiet", followed.quiet, "print nothing but the job's output");
   add_parsed(run.app, "-J,--job", &followed.job, parse_job_ref,
              "run as a step of this running job, such as 17 or 20[3]", "ID");

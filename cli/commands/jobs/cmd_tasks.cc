@@ -27,7 +27,7 @@ Context with_command(const Context& context) {
 }
 
 absl::StatusOr<std::unique_ptr<Allocation>> allocate(Session& session, Submission* job,
-                                                     bool quiet) {
+                                                     const SubmitCommand& command) {
   RETURN_IF_ERROR(find_awaited(session, job));
   ASSIGN_OR_RETURN(JobSpec spec, job->spec());
   if (!spec.options->sheet_columns.empty())
@@ -40,7 +40,8 @@ absl::StatusOr<std::unique_ptr<Allocation>> allocate(Session& session, Submissio
     complain(
         "warning: a job with connected tasks or forwarded input never restarts; use 'xce submit'");
   }
-  return Allocation::get(session, std::move(spec), [quiet](const Job& waiting) {
+  RETURN_IF_ERROR(upload_for_new_job(session, command.upload, command.quiet, &spec));
+  return Allocation::get(session, std::move(spec), [quiet = command.quiet](const Job& waiting) {
     if (!quiet && !waiting.reason.empty())
       complain(absl::StrCat("job ", waiting.id, " waits: ", printable(waiting.reason.text())));
   });
@@ -109,7 +110,7 @@ absl::StatusOr<int> run_alloc(const Context& context, const SubmitCommand& comma
   Submission job;
   RETURN_IF_ERROR(prepare(own, command.options, &job));
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
-  ASSIGN_OR_RETURN(const auto allocation, allocate(*session, &job, command.quiet));
+  ASSIGN_OR_RETURN(const auto allocation, allocate(*session, &job, command));
   const Job& held = allocation->job();
   if (!command.quiet)
     complain(absl::StrCat("job ", held.id, " has allocated ", hosts_of(held),
@@ -154,7 +155,7 @@ absl::StatusOr<int> run_with_tasks(const Context& context, const SubmitCommand& 
     }
     return run_tasks(*session, tasks, tell);
   }
-  ASSIGN_OR_RETURN(const auto allocation, allocate(*session, &job, command.quiet));
+  ASSIGN_OR_RETURN(const auto allocation, allocate(*session, &job, command));
   ASSIGN_OR_RETURN(const JobSpec spec, job.spec());
   TaskRun tasks = tasks_of(command, spec, allocation->job().id);
   tasks.allocation = allocation.get();

@@ -27,8 +27,9 @@ bool is_failure(JobState state) {
   return state == JobState::kFailed || state == JobState::kTimeout || state == JobState::kLost;
 }
 
-absl::StatusOr<std::string> read_last_lines(Session& session, JobId job, Stream stream) {
-  const ReadOutput read = worker_output(session, job, stream, {});
+absl::StatusOr<std::string> read_last_lines(Session& session, const Job& job, Stream stream) {
+  JobOutput output(&session);
+  const ReadOutput read = worker_output(output, job, stream, {});
   ASSIGN_OR_RETURN(const uint64_t size, output_size(read, kLastOutputBytes));
   const uint64_t start = size - std::min<uint64_t>(size, kLastOutputBytes);
   ASSIGN_OR_RETURN(const std::string bytes, read(start, kLastOutputBytes));
@@ -46,7 +47,7 @@ std::string output_section(Connection connection, const Job& job) {
   for (const Stream stream : {Stream::kStderr, Stream::kStdout}) {
     const bool is_error = stream == Stream::kStderr;
     if (is_error && place.file(stream) == place.file(Stream::kStdout)) continue;
-    const absl::StatusOr<std::string> lines = read_last_lines(**session, job.id, stream);
+    const absl::StatusOr<std::string> lines = read_last_lines(**session, job, stream);
     if (!lines.ok()) break;
     if (lines->empty()) continue;
     return absl::StrCat("Last lines of ", is_error ? "standard error" : "output", ":\n", *lines,

@@ -10,12 +10,14 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/commands.h"
+#include "cli/commands/files/uploading.h"
 #include "cli/commands/jobs/submit_options.h"
 
 namespace xce::cli {
 
 struct SubmitCommand {
   SubmitOptions options;
+  UploadOptions upload;
   bool wait = false;
   bool quiet = false;
   bool dry_run = false;

@@ -6,7 +6,7 @@
 
 #include "cli/commands/jobs/attempt_output.h"
 #include "cli/commands/jobs/output_tail.h"
-#include "frontend/session/session.h"
+#include "frontend/session/job_output.h"
 #include "model/types/job.h"
 
 namespace xce::cli {
@@ -16,8 +16,8 @@ inline constexpr uint32_t kLogChunkBytes = 64 * 1024;
 // Whether an attempt of the job has started whose output can be requested.
 bool has_output(const Job& job);
 
-// Reads a range of a job's output as if that were all of it. `session` outlives the result.
-ReadOutput worker_output(Session& session, JobId job, Stream stream, OutputRange range);
+// Reads a range of a job's output as if that were all of it. It refers to `output` and `job`.
+ReadOutput worker_output(JobOutput& output, const Job& job, Stream stream, OutputRange range);
 
 }  // namespace xce::cli
 

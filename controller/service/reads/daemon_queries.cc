@@ -1,14 +1,19 @@
 #include "controller/service/reads/daemon_queries.h"
 
+#include <xce/errnox.h>
+
 #include <algorithm>
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "controller/service/access/rights.h"
 #include "controller/service/reads/dry_runs.h"
+#include "controller/service/reads/stream_hosts.h"
 #include "controller/service/time/state_time.h"
 #include "model/codes/access.h"
+#include "model/codes/files.h"
 #include "model/codes/service.h"
 #include "model/types/job_output.h"
 #include "xce/config.h"
@@ -18,6 +23,7 @@ namespace {
 
 constexpr uint32_t kMaxOutputBytes = 1024 * 1024;
 constexpr size_t kMaxSchedulerCommandBytes = 65536;
+constexpr size_t kMaxTriedHosts = 32;
 
 // The value of Question::daemon.
 std::string daemon_name(Role role, const std::string& name) {
@@ -63,6 +69,82 @@ void DaemonQueries::ask_worker(const Request& request, const Job& job) {
                                        what.offset, limit, wait_ms});
 }
 
+void DaemonQueries::open_stream(const Request& request, const state::State& state, const Job* job) {
+  const Identity& who = *request.who;
+  const JobId id = std::get<OutputRequest>(request.what).job;
+  if (job != nullptr && !may_see(*job, who))
+    return replies_->fail(request, code::kOutputOfOtherUser(id, job->spec.user));
+  if (job != nullptr && (who.role != Role::kUser || who.user != job->spec.user)) {
+    // This is no denial for the audit log, because the caller goes on to ask for the output.
+    OutputChunk chunk;
+    chunk.status = E_XCE_PERM;
+    chunk.message = code::kFilesOfOtherUser(id, job->spec.user);
+    Answer reply = replies_->answer_to(request);
+    reply.body = std::move(chunk);
+    return replies_->send(request, std::move(reply));
+  }
+  if (who.role != Role::kUser) return replies_->fail(request, code::kStreamForUsers());
+  const Host* const host = host_for_stream(request, state, job);
+  if (host == nullptr) return;
+  const HostAttrs& attrs = host->attrs;
+  const ConnId worker = hub_->worker_of(attrs.name);
+  Question question{request, worker, daemon_name(Role::kWorker, attrs.name), "",
+                    time_->now_ms() + answer_ms_};
+  question.host = attrs.name;
+  question.addresses = absl::StrCat(attrs.ip_address, attrs.ip_address.empty() ? "" : ",",
+                                    attrs.address.empty() ? attrs.name : attrs.address);
+  push::OutputQuery query{questions_.add(std::move(question)), id};
+  query.opens_stream = true;
+  query.user = who.user;
+  query.uid = who.uid;
+  query.gid = who.gid;
+  hub_->send(worker, std::move(query));
+}
+
+const Host* DaemonQueries::host_for_stream(const Request& request, const state::State& state,
+                                           const Job* job) {
+  const auto& what = std::get<OutputRequest>(request.what);
+  const auto refuse = [&](CodedText why) -> const Host* {
+    replies_->fail(request, std::move(why));
+    return nullptr;
+  };
+  if (what.tried_hosts.size() > kMaxTriedHosts) return refuse(code::kNoHostForStream());
+  const auto is_new = [&what](const Host& host) {
+    return !absl::c_linear_search(what.tried_hosts, host.attrs.name);
+  };
+  const auto is_usable = [&](const Host& host) {
+    return node_->serving() && hub_->worker_of(host.attrs.name) != 0 && is_new(host);
+  };
+  if (const std::string* const name = job == nullptr ? nullptr : output_place(*job).host) {
+    const auto own = state.hosts().find(*name);
+    if (own != state.hosts().end() && is_new(own->second)) {
+      if (is_usable(own->second)) {
+        if (offers_streams(own->second, request.who->user)) return &own->second;
+        return refuse(code::kWorkerLacksStreams(*name));
+      }
+      if (gate_->hold(request, *name, time_->now_ms())) return nullptr;
+    }
+    if (has_hosts(job->state)) return refuse(code::kStreamWorkerOffline(*name));
+  }
+  const auto has_groups = [](const auto& named) { return !named.second.allowed_groups.empty(); };
+  if (!request.groups_known && absl::c_any_of(state.queues(), has_groups)) {
+    replies_->post(LookUpGroups{request.who->user, request});
+    return nullptr;
+  }
+  StreamSearch search{*request.who, job == nullptr ? what.queue : job->spec.queue, job != nullptr,
+                      last_stream_host_, time_of_state(*time_, state)};
+  search.who.groups = request.groups;
+  if (const Host* const host = find_stream_host(state, search, is_usable)) {
+    last_stream_host_ = host->attrs.name;
+    return host;
+  }
+  const auto may_join = [&](const Host& host) { return host.state <= HostState::kDrained && is_new(host); };
+  const Host* const expected = find_stream_host(state, search, may_join);
+  if (expected != nullptr && gate_->hold(request, expected->attrs.name, time_->now_ms()))
+    return nullptr;
+  return refuse(code::kNoHostForStream());
+}
+
 void DaemonQueries::ask_scheduler(const Request& request, const state::State& state,
                                   const Viewer& viewer) {
   std::string command = std::get<std::string>(request.what);
@@ -97,6 +179,13 @@ void DaemonQueries::on_answer(const Request& request) {
       questions_.take(chunk.query_id, daemon_name(request.who->role, request.who->name));
   if (!question) return;
   Answer reply = replies_->answer_to(question->request);
+  if (!question->host.empty()) {  // a refusal names the host too, so that another can be tried
+    OutputChunk granted = chunk;
+    granted.host = question->host;
+    if (!granted.meeting.empty()) granted.meeting += question->addresses;
+    reply.body = std::move(granted);
+    return replies_->send(question->request, std::move(reply));
+  }
   reply.status = chunk.status < 0 ? -chunk.status : chunk.status;
   reply.message = chunk.message;
   if (question->request.ask == OpCode::kSchedAdmin)

@@ -4,6 +4,7 @@
 #define XCE_CONTROLLER_SERVICE_READS_DAEMON_QUERIES_H_
 
 #include <cstdint>
+#include <string>
 
 #include "controller/push/hub.h"
 #include "controller/service/admin/local_node.h"
@@ -34,6 +35,8 @@ class DaemonQueries {
 
   // Forwards a jobLog request to the worker of the job's first host.
   void ask_worker(const Request& request, const Job& job);
+  // Asks a worker for a file stream with the caller's rights. `job` is null for an upload.
+  void open_stream(const Request& request, const state::State& state, const Job* job);
   // Forwards a schedAdmin request.
   void ask_scheduler(const Request& request, const state::State& state, const Viewer& viewer);
   // Relays a daemon's jobLogData. A late or unsolicited one is ignored.
@@ -47,6 +50,9 @@ class DaemonQueries {
   void refuse_all();
 
  private:
+  // Null: the request has been refused, or will be served again.
+  const Host* host_for_stream(const Request& request, const state::State& state, const Job* job);
+
   const uint64_t answer_ms_;
   const bool has_submit_filter_;
   const Timekeeper* const time_;
@@ -56,6 +62,7 @@ class DaemonQueries {
   Replies* const replies_;
   QueryGate* const gate_;
   Questions questions_;
+  std::string last_stream_host_;
 };
 
 }  // namespace xce::service

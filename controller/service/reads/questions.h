@@ -19,6 +19,7 @@ struct Question {
   std::string daemon;  // that was asked: "worker h1"
   std::string advice;  // what to do without its answer
   uint64_t deadline_ms = 0;
+  std::string host = {}, addresses = {};  // of a file stream; the addresses have commas between
 };
 
 class Questions {

@@ -89,8 +89,12 @@ void ReadHandler::answer_output(const Request& request) {
       return replies_->fail(asked, code::kHiddenJobDenied(std::get<OutputRequest>(asked.what).job));
     if (JobId& named = std::get<OutputRequest>(asked.what).job; named == job.array_id)
       named = job.first_task_id();
+    if (std::get<OutputRequest>(asked.what).opens_stream)
+      return daemons_->open_stream(asked, *state_, &job);
     daemons_->ask_worker(asked, job);
   };
+  if (id == 0 && std::get<OutputRequest>(request.what).opens_stream)
+    return daemons_->open_stream(request, *state_, nullptr);
   if (const Job* job = state_->job(id)) return ask_worker(request, *job);
   if (!has_archive_ || id == 0 || id >= state_->next_job()) {
     replies_->fail(request, code::kJobNotFound(id));

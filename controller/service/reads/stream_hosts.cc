@@ -1,0 +1,71 @@
+#include "controller/service/reads/stream_hosts.h"
+
+#include <xce/errnox.h>
+
+#include <algorithm>
+#include <memory>
+#include <vector>
+
+#include "common/base/version.h"
+#include "model/types/host_names.h"
+
+namespace xce::service {
+namespace {
+
+constexpr ClusterVersion kFirstWithStreams = 8;
+constexpr size_t kMaxStreamQueues = 32;  // that one request searches
+
+// Limits that are reached do not matter here.
+bool may_submit_to(const state::State& state, const StreamSearch& search, const Queue& queue) {
+  Job job;
+  job.spec.user = search.who.user;
+  job.spec.uid = search.who.uid;
+  job.spec.gid = search.who.gid;
+  job.spec.queue = queue.name;
+  job.spec.body = std::make_shared<const JobBody>(JobBody{"", {"true"}, {}});
+  return state.try_submit(search.who, search.now_ms, &job).status != E_XCE_PERM;
+}
+
+const Host* stream_host_in(const state::State& state, const StreamSearch& search,
+                           const Queue& queue, const std::function<bool(const Host&)>& accept) {
+  const absl::StatusOr<HostNames> names = HostNames::parse(queue.hosts);
+  if (!queue.hosts.empty() && !names.ok()) return nullptr;
+  const auto& hosts = state.hosts();
+  const Host* drained = nullptr;
+  auto next = hosts.upper_bound(search.after);
+  for (size_t left = hosts.size(); left > 0; --left, ++next) {
+    if (next == hosts.end()) next = hosts.begin();
+    const Host& host = next->second;
+    if (!accept(host) || !offers_streams(host, search.who.user) ||
+        (!queue.hosts.empty() && !names->contains(host.attrs.name)))
+      continue;
+    if (!host.drained && host.attrs.fault.empty()) return &host;
+    drained = &host;
+  }
+  return drained;
+}
+
+}  // namespace
+
+bool offers_streams(const Host& host, const std::string& user) {
+  return version_of(host.attrs.version) >= kFirstWithStreams &&
+         (host.attrs.only_user.empty() || host.attrs.only_user == user);
+}
+
+const Host* find_stream_host(const state::State& state, const StreamSearch& search,
+                             const std::function<bool(const Host&)>& accept) {
+  const auto is_named = [&search](const Queue* queue) {
+    return search.queue.empty() ? queue->is_default : queue->name == search.queue;
+  };
+  std::vector<const Queue*> queues;
+  for (const auto& [name, queue] : state.queues()) queues.push_back(&queue);
+  std::stable_partition(queues.begin(), queues.end(), is_named);
+  queues.resize(std::min(queues.size(), kMaxStreamQueues));
+  for (const Queue* const queue : queues) {
+    if (!(search.is_admitted && is_named(queue)) && !may_submit_to(state, search, *queue)) continue;
+    if (const Host* const host = stream_host_in(state, search, *queue, accept)) return host;
+  }
+  return nullptr;
+}
+
+}  // namespace xce::service
