@@ -93,6 +93,11 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
     default:
       if (is_write(request.ask)) request.what = wire::read_op(op);
   }
+  // Only the primary's own history may supply these records.
+  if (auto* const control = std::get_if<JobControl>(std::get_if<Op>(&request.what))) {
+    control->archived.clear();
+    control->archived_index = 0;
+  }
   return absl::OkStatus();
 }
 

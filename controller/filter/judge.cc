@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "controller/filter/protocol.h"
 #include "controller/state/operations/commands/control.h"
+#include "controller/state/operations/commands/revival.h"
 #include "controller/state/operations/jobs/attempts/recovery.h"
 #include "model/fit/parts.h"
 #include "model/types/job_queues.h"
@@ -185,10 +186,15 @@ FilterVerdict judge_request(Request* request, const RunFilter& run) {
   state::set_retry_memory_limit(0, &control.modify);
   uint64_t limit_mb = 0;  // of retries: the lowest that the filter accepts for any of the tasks
   for (const Job& job : std::exchange(request->filter_jobs, {})) {
-    JobSpec changed = state::with_changes(job.spec, control.modify, control.modify_mask);
+    JobSpec changed = job.spec;
+    if (state::is_selected(control, job)) {
+      changed = state::with_changes(job.spec, control.modify, control.modify_mask);
+      if (state::changes_body(control)) changed.body = state::changed_body(*changed.body, control);
+    }
     FilterVerdict verdict;
     if (Op copy = changed; !modifies) verdict = judge_job(*request, job.id, run, &copy);
     if (!is_final(verdict) && state::renews_retry_limit(control) &&
+        state::is_selected(control, job) &&
         changed.recovery->retry_memory_limit_mb != 0) {
       state::set_retry_memory_limit(0, &changed);
       verdict = judge_retries(*request, modifies ? 0 : job.id, run, &changed);

@@ -21,6 +21,7 @@ struct Query {
   size_t max_jobs = 1000;      // a page
   size_t max_bytes = 3 << 20;  // a page, about; one job at least
   JobId stop_at = 0;           // beyond this id the answer is of no use; 0: it always is
+  bool whole_records = false;  // for filter.ids: each record that has one, instead of the tasks
   // Whose the jobs of filter.steps_of are, where that is known: those that still run are not here.
   std::map<JobId, std::string> owners;
 };
@@ -37,7 +38,7 @@ class Archive {
  public:
   virtual ~Archive() = default;
   // Keeps the jobs that departed with the entry at `index`; indexes rise. An index that was added
-  // before (a log that is replayed) changes nothing.
+  // before (a log that is replayed) changes nothing. A record replaces the one with its first ID.
   virtual void add(Index index, std::vector<Job> jobs) = 0;
   // Calls `done` in a later turn of the loop with the kept jobs that match, everything included
   // that was added before this call. Errors: the disk.

@@ -10,8 +10,10 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
 #include "controller/history/keys.h"
+#include "model/text/given_variables.h"
 #include "submission/sheet/sheet_rows.h"
 
 namespace xce::history {
@@ -64,15 +66,34 @@ absl::StatusOr<uint64_t> mark_rows_with_environments(rocksdb::DB* db) {
   return jobs;
 }
 
+// Whether the list of sbatch's --export, which is kept, has this KEY=VALUE.
+bool is_exported(const std::string& entry, const std::string& list) {
+  const size_t equals = entry.find('=') + 1;
+  const std::string key = entry.substr(0, equals), value = entry.substr(equals);
+  for (const char* const quote : {"", "'", "\""}) {
+    if (absl::StrContains(list, absl::StrCat(",", key, quote, value, quote, ","))) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::optional<JobBody> without_environment(const JobBody& body) {
   const std::string_view sheet = sheet_in(body.env);
+  constexpr std::string_view kExport = "SLURM_EXPORT_ENV=";
+  std::string exported;
+  for (const std::string& entry : body.env.list()) {
+    if (entry.compare(0, kExport.size(), kExport) == 0)
+      exported = absl::StrCat(",", entry.substr(kExport.size()), ",");
+  }
   std::vector<std::string> kept;
   for (const std::string& entry : body.env.list()) {
     const bool is_of_slurm =
         absl::StartsWith(entry, "SLURM_") && !absl::StartsWith(entry, "SLURM_JWT=");
-    if (is_of_slurm || (!sheet.empty() && entry == sheet)) kept.push_back(entry);
+    if (is_of_slurm || (!sheet.empty() && entry == sheet) ||
+        absl::StartsWith(entry, cli::kGivenVariables) ||
+        (!exported.empty() && is_exported(entry, exported)))
+      kept.push_back(entry);
   }
   if (kept.size() == body.env.size()) return std::nullopt;
   return JobBody{body.script, body.args, SharedTexts(std::move(kept))};

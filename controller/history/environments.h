@@ -1,5 +1,6 @@
 // A job's environment often holds secrets, such as cloud keys, so the history does not keep it.
-// Only the variables that are part of the request stay: a sample sheet, and those of Slurm's commands.
+// Only the variables that are part of the request stay: a sample sheet, those of Slurm's commands
+// with the values in --export, and the names of those that were given with --env.
 #ifndef XCE_CONTROLLER_HISTORY_ENVIRONMENTS_H_
 #define XCE_CONTROLLER_HISTORY_ENVIRONMENTS_H_
 

@@ -37,7 +37,8 @@ void merge(std::vector<Job> unwritten, const Query& query, Page* page) {
 
 // The records, or of filter.ids the tasks, that are asked for; records by rising id.
 std::vector<Job> asked_for(const std::vector<std::shared_ptr<const Job>>& records,
-                           const JobFilter& filter) {
+                           const Query& query) {
+  const JobFilter& filter = query.filter;
   const auto beyond = [&filter](JobId id) {
     return filter.after_id == 0 ||
            (filter.descending ? id < filter.after_id : id > filter.after_id);
@@ -52,7 +53,8 @@ std::vector<Job> asked_for(const std::vector<std::shared_ptr<const Job>>& record
     auto it = std::upper_bound(records.begin(), records.end(), id,
                                [](JobId wanted, const auto& job) { return wanted < job->id; });
     if (it == records.begin() || !beyond(id) || !(*--it)->stands_for(id)) continue;
-    if (matches(**it, filter)) out.push_back(part_of(**it, id, 1));
+    if (query.whole_records && !out.empty() && out.back().stands_for(id)) continue;
+    if (matches(**it, filter)) out.push_back(query.whole_records ? **it : part_of(**it, id, 1));
   }
   return out;
 }
@@ -220,7 +222,15 @@ absl::StatusOr<Page> History::answer(const Query& query) {
     for (const auto& [id, job] : unwritten_) unwritten.push_back(job);
   }
   auto page = store_->find(query);
-  if (page.ok()) merge(asked_for(unwritten, query.filter), query, &*page);
+  if (!page.ok()) return page;
+  const auto is_outdated = [&unwritten](const Job& stored) {  // it was requeued, and has left again
+    const auto after = std::upper_bound(unwritten.begin(), unwritten.end(), stored.id,
+                                        [](JobId id, const auto& job) { return id < job->id; });
+    return after != unwritten.begin() && (*std::prev(after))->stands_for(stored.id);
+  };
+  page->jobs.erase(std::remove_if(page->jobs.begin(), page->jobs.end(), is_outdated),
+                   page->jobs.end());
+  merge(asked_for(unwritten, query), query, &*page);
   return page;
 }
 

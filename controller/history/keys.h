@@ -2,6 +2,7 @@
 //   e                    the log position that the time index covers (stored_times.h)
 //   e RANGE              the time index: the bounds of the times of a kBodyRange
 //   i ID                 the index: which user's job it is. A row without one is not shown
+//   t TERM 0 ID          a job with this tag or key (model/tags/tags.h)
 //   u USER 0 ID          the row
 //   u USER 0 JOB ID      a step of JOB: its row is under its own id
 //   u USER 0 RANGE HASH  a body; RANGE is the lowest id of its kBodyRange
@@ -24,7 +25,7 @@
 namespace xce::history {
 
 // kTimes comes before kIndex, because every release exports the keys from kIndex on.
-inline constexpr char kTimes = 'e', kIndex = 'i', kShare = 'u', kDeleted = 'v';
+inline constexpr char kTimes = 'e', kIndex = 'i', kTag = 't', kShare = 'u', kDeleted = 'v';
 inline constexpr char kTimesPositionKey[] = "e", kWrittenKey[] = "written";
 inline constexpr char kPeakBytesKey[] = "written_peak_bytes";
 
@@ -36,6 +37,11 @@ inline std::string index_key(JobId id) { return with_id(std::string(1, kIndex), 
 inline std::string share_key(std::string_view user, JobId id) {
   std::string key(1, kShare);
   key.append(user).push_back('\0');
+  return with_id(std::move(key), id);
+}
+inline std::string tag_key(std::string_view term, JobId id) {
+  std::string key(1, kTag);
+  key.append(term).push_back('\0');
   return with_id(std::move(key), id);
 }
 inline std::string step_key(std::string_view user, JobId job, JobId step) {
@@ -53,6 +59,7 @@ inline absl::Status status_of(const rocksdb::Iterator& it) {
 }
 
 inline bool in_index(const rocksdb::Iterator& it) { return it.Valid() && it.key()[0] == kIndex; }
+inline bool in_tags(const rocksdb::Iterator& it) { return it.Valid() && it.key()[0] == kTag; }
 inline bool in_share(const rocksdb::Iterator& it) { return it.Valid() && it.key()[0] == kShare; }
 inline bool in_deletions(const rocksdb::Iterator& it) {
   return it.Valid() && it.key()[0] == kDeleted;

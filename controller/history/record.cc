@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "model/tags/tags.h"
 #include "model/types/packed_step.h"
 #include "model/wire/codec.h"
 
@@ -117,6 +118,15 @@ uint32_t tasks_of(std::string_view record) {
     tasks = std::max(tasks, message.getRoot<wire::Job>().getTasks());
   }).IgnoreError();
   return tasks;
+}
+
+std::vector<std::string> search_terms_in(std::string_view record) {
+  std::vector<std::string> terms;
+  read(record, sizeof(Index) + sizeof(BodyHash), [&](capnp::MessageReader& message) {
+    const auto spec = message.getRoot<wire::Job>().getSpec();
+    if (spec.getOptions().hasTags()) terms = search_terms_of(wire::read_spec(spec));
+  }).IgnoreError();
+  return terms;
 }
 
 absl::StatusOr<std::optional<Job>> read_if(std::string_view record, const JobFilter& filter) {

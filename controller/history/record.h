@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "controller/history/time_index.h"
@@ -38,6 +39,8 @@ BodyHash body_of(std::string_view record);
 std::optional<TimeBounds> times_of(std::string_view record);
 // The number of jobs that the record represents. 1 if the record is damaged.
 uint32_t tasks_of(std::string_view record);
+// search_terms_of() its job. None if the record is damaged.
+std::vector<std::string> search_terms_in(std::string_view record);
 
 // The record, without its body, or nothing if it does not match the filter (see xce::matches),
 // which is told without reading all of it. DataLoss: these are no record's bytes.

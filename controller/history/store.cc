@@ -24,6 +24,7 @@
 #include "controller/history/keys.h"
 #include "controller/history/read_guard.h"
 #include "controller/history/release_0_1.h"
+#include "model/tags/tags.h"
 #include "model/types/array_spec.h"
 #include "model/types/packed_step.h"
 #include "model/types/size.h"
@@ -169,15 +170,16 @@ class Rows {
   std::shared_ptr<const Step> wide_step_;
 };
 
-// Walks the index in either direction. Given a user, it uses that user's rows to jump over the IDs
-// of all others.
+// Walks the index in either direction. Given a tag or a user, it uses their keys to jump over the
+// IDs of all other jobs.
 class IndexWalk {
  public:
-  IndexWalk(rocksdb::DB* db, bool down, std::string user)
+  IndexWalk(rocksdb::DB* db, bool down, std::string user, std::string tag)
       : down_(down),
         user_(std::move(user)),
+        tag_(std::move(tag)),
         index_(db->NewIterator(rocksdb::ReadOptions())),
-        share_(user_.empty() ? nullptr : db->NewIterator(rocksdb::ReadOptions())) {}
+        share_(user_.empty() && tag_.empty() ? nullptr : db->NewIterator(rocksdb::ReadOptions())) {}
 
   // Moves to this ID, or to the next one in the walk's direction.
   void seek(JobId id) { down_ ? index_->SeekForPrev(index_key(id)) : index_->Seek(index_key(id)); }
@@ -186,7 +188,7 @@ class IndexWalk {
   // Whether the job is another user's.
   bool foreign() const { return !user_.empty() && user_of(*index_) != user_; }
   void next() {
-    if (foreign()) return jump();
+    if (foreign() || !tag_.empty()) return jump();
     down_ ? index_->Prev() : index_->Next();
   }
   // Moves past the blocks of IDs whose times cannot match. False if no row remains.
@@ -207,7 +209,8 @@ class IndexWalk {
  private:
   // The user's next key may be a body or a step instead of a row. Then the next call jumps again.
   void jump() {
-    const std::string key = share_key(user_, down_ ? id_of(*index_) - 1 : id_of(*index_) + 1);
+    const JobId next = down_ ? id_of(*index_) - 1 : id_of(*index_) + 1;
+    const std::string key = tag_.empty() ? share_key(user_, next) : tag_key(tag_, next);
     down_ ? share_->SeekForPrev(key) : share_->Seek(key);
     const rocksdb::Slice prefix(key.data(), key.size() - sizeof(JobId));
     ended_ = !share_->Valid() || !share_->key().starts_with(prefix);
@@ -215,7 +218,7 @@ class IndexWalk {
   }
 
   const bool down_;
-  const std::string user_;
+  const std::string user_, tag_;
   const std::unique_ptr<rocksdb::Iterator> index_, share_;
   bool ended_ = false;
 };
@@ -331,6 +334,8 @@ absl::Status Store::write(const std::vector<Row>& rows, Index upto) {
     batch.Put(share_key(job.spec.user, job.id), encode_record(row.departed, job, hash));
     if (job.spec.step != nullptr)
       batch.Put(step_key(job.spec.user, job.spec.step->job, job.id), number(row.departed));
+    for (const std::string& term : search_terms_of(job.spec))
+      batch.Put(tag_key(term, job.id), number(row.departed));
     times_.add(job);
     highest_ = std::max(highest_, job.id);
     counts_.forget(job.id);
@@ -416,7 +421,7 @@ absl::Status Store::drop_beyond_max_jobs() {
   ASSIGN_OR_RETURN(std::vector<Share> all, shares());
   spdlog::info("deleting the jobs below {} from the history, which keeps {} jobs", end, max_jobs_);
   for (Share& share : all) {
-    ASSIGN_OR_RETURN(const DeletedJobs deleted, rows_below(share, end, nullptr));
+    ASSIGN_OR_RETURN(const DeletedJobs deleted, rows_below(share, end, false, &batch));
     deletions_.add(share.user, deleted, &batch);
     share.shortened = share.first < range_of(end);
     if (share.shortened) share.first = range_of(end);
@@ -506,8 +511,8 @@ absl::StatusOr<uint64_t> Store::drop_bodies(Share* share, uint64_t wanted,
   return dropped;
 }
 
-absl::StatusOr<DeletedJobs> Store::rows_below(const Share& share, JobId end,
-                                              rocksdb::WriteBatch* unlist) const {
+absl::StatusOr<DeletedJobs> Store::rows_below(const Share& share, JobId end, bool unlist,
+                                              rocksdb::WriteBatch* batch) const {
   DeletedJobs jobs;
   const std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(scanning()));
   const std::string behind = share_key(share.user, end);
@@ -515,8 +520,9 @@ absl::StatusOr<DeletedJobs> Store::rows_below(const Share& share, JobId end,
        it->Next()) {
     const ShareKey key = ShareKey::of(view_of(it->key()));
     if (key.kind != ShareKey::kRow) continue;
-    if (unlist != nullptr) unlist->Delete(index_key(key.id));
+    if (unlist) batch->Delete(index_key(key.id));
     const std::string_view row = view_of(it->value());
+    for (const std::string& term : search_terms_in(row)) batch->Delete(tag_key(term, key.id));
     jobs.add({key.id + tasks_of(row) - 1, times_of(row).value_or(TimeBounds()).last_end_ms});
   }
   if (!it->status().ok()) return failed("read", it->status());
@@ -535,7 +541,7 @@ absl::StatusOr<uint64_t> Store::shorten(Share* share, uint64_t wanted, rocksdb::
       high = middle;
   }
   const JobId end = low * kBodyRange;
-  ASSIGN_OR_RETURN(const DeletedJobs deleted, rows_below(*share, end, batch));
+  ASSIGN_OR_RETURN(const DeletedJobs deleted, rows_below(*share, end, true, batch));
   deletions_.add(share->user, deleted, batch);
   if (deleted.last_id != 0) {
     displaced_until_ms_ = std::max(displaced_until_ms_.load(), deleted.last_end_ms);
@@ -648,6 +654,10 @@ absl::StatusOr<Page> Store::find_ids(const Query& query, std::vector<JobId> ids)
   JobId last = after;
   for (const JobId id : ids) {
     if (after != 0 && (down ? id >= after : id <= after)) continue;
+    if (query.whole_records && !page.jobs.empty() && page.jobs.back().stands_for(id)) {
+      last = id;
+      continue;
+    }
     if (look_ups++ == kMaxLookUps || page.jobs.size() >= query.max_jobs ||
         bytes >= query.max_bytes) {
       page.next_after_id = last;
@@ -660,7 +670,7 @@ absl::StatusOr<Page> Store::find_ids(const Query& query, std::vector<JobId> ids)
     ASSIGN_OR_RETURN(std::optional<Job> job, rows.job_at(*it, query.filter));
     if (!job || !job->stands_for(id) || !matches(*job, query.filter)) continue;
     RETURN_IF_ERROR(rows.add_body(&*job));
-    page.jobs.push_back(part_of(*job, id, 1));
+    page.jobs.push_back(query.whole_records ? *std::move(job) : part_of(*job, id, 1));
     bytes += encoded_bytes(page.jobs.back(), true);
   }
   return page;
@@ -686,7 +696,7 @@ absl::StatusOr<Page> Store::scan(const Query& query) const {
     quick = JobFilter();
     quick.array_id = filter.array_id;
   }
-  IndexWalk walk(db_.get(), down, quick.user);
+  IndexWalk walk(db_.get(), down, quick.user, quick.tags.empty() ? "" : quick.tags.front());
   if (down) {
     const JobId from = filter.after_id == 0 ? kNoId : filter.after_id - 1;
     walk.seek(std::min(from, array ? filter.array_id + kMaxArrayTasks : kNoId));
@@ -734,7 +744,8 @@ absl::Status Store::export_to(const std::string& path, Index after,
   reading.snapshot = snapshot;
   std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(reading));
   // A body that departed before is there already: so was a job that had it.
-  for (it->Seek(index_key(0)); status.ok() && (in_index(*it) || in_share(*it) || in_deletions(*it));
+  for (it->Seek(index_key(0));
+       status.ok() && (in_index(*it) || in_tags(*it) || in_share(*it) || in_deletions(*it));
        it->Next()) {
     if (stop) status = absl::CancelledError("the export was cancelled");
     if (status.ok() && (in_deletions(*it) || departed_of(view_of(it->value())) > after))

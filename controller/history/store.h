@@ -120,9 +120,10 @@ class Store {
   absl::StatusOr<uint64_t> shorten(Share* share, uint64_t wanted, rocksdb::WriteBatch* batch);
   // Deletes the user's oldest bodies, until it has `wanted` uncompressed bytes. Returns how many.
   absl::StatusOr<uint64_t> drop_bodies(Share* share, uint64_t wanted, rocksdb::WriteBatch* batch);
-  // The bounds of the user's jobs below `end`. `unlist`, if given, takes them out of the index.
-  absl::StatusOr<DeletedJobs> rows_below(const Share& share, JobId end,
-                                         rocksdb::WriteBatch* unlist) const;
+  // The bounds of the user's jobs below `end`. Takes them out of the tags, and with `unlist` also
+  // out of the index.
+  absl::StatusOr<DeletedJobs> rows_below(const Share& share, JobId end, bool unlist,
+                                         rocksdb::WriteBatch* batch) const;
   // Writes the batch, and drops what is to go.
   absl::Status drop_shortened(const std::vector<Share>& shares, rocksdb::WriteBatch* batch);
 

@@ -217,6 +217,8 @@ void Service::take_after_barrier(Request request) {
       if (CodedText foreign = check_write(request); !foreign.empty()) why = std::move(foreign);
     }
     replies_.fail(request, std::move(why));
+  } else if (request.ask == OpCode::kJobPreview) {
+    writer_.preview(std::move(request));
   } else if (is_for_reader(request.ask)) {
     reader_.answer(request);
   } else {
@@ -326,6 +328,13 @@ void Service::serve(Request request) {
     if (const std::string user = state::owner_of(*request.who); disk_guard_.refuses(user))
       return replies_.fail(request, code::kNoDiskSpaceForUser(user));
   }
+  const auto with_archived = [this](Request completed, const CodedText& refusal) {
+    if (refusal.empty()) return serve_again({std::move(completed)});
+    replies_.fail(completed, completed.resent ? code::kResentWriteRefused(refusal) : refusal);
+  };
+  if ((request.ask == OpCode::kJobCtrl || request.ask == OpCode::kJobPreview) &&
+      reader_.awaits_archived_records(request, with_archived))
+    return;
   if (!is_write(request.ask)) return reads_.add(std::move(request));
   CodedText why = check_write(request);
   if (why.empty()) return writer_.add(std::move(request));

@@ -453,6 +453,18 @@ Result State::try_submit(const Identity& who, int64_t now_ms, Job* job) const {
   return state::try_submit(impl_->tables, who, now_ms, job);
 }
 
+Result State::preview(Command command, int64_t now_ms,
+                      const std::function<void()>& on_progress, ChangePreview* out) const {
+  Tables& tables = impl_->tables;
+  ApplyContext context{tables, tables.applied, now_ms};
+  renew_work_budget(tables);
+  tables.on_progress = on_progress;
+  if (command.who.with_roles) command.who.site_role = role_of(command.who);
+  Result result = preview_control(context, command, std::get<JobControl>(command.op), out);
+  tables.on_progress = nullptr;
+  return result;
+}
+
 std::string State::default_account(const std::string& user) const {
   return impl_->tables.policies.default_account(user);
 }

@@ -117,6 +117,10 @@ class State {
   // without an ID, or returns the submission's refusal.
   Result try_submit(const Identity& who, int64_t now_ms, Job* job) const;
 
+  // What the command's JobControl would do at `now_ms`. on_progress: as for apply().
+  Result preview(Command command, int64_t now_ms, const std::function<void()>& on_progress,
+                 ChangePreview* out) const;
+
   // Whether a job of that user holds a part of that host now.
   bool runs_on(const std::string& host, const std::string& user, uint32_t uid) const;
   // Jobs and steps that have a part of that host now. Also visits those that ended there.

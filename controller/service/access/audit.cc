@@ -158,7 +158,11 @@ struct Deed {
         "progress", "confirm hosts", "stop hung job",    "report failed task"};
     if (control.action == JobAction::kProgress && result.status == 0) return false;  // frequent
     line.add("what", word_of(control.action, kWords));
-    add_jobs(control.ids, &line, &objects);
+    std::vector<JobId> ids = control.ids;
+    ids.insert(ids.end(), control.downstream.begin(), control.downstream.end());
+    add_jobs(ids, &line, &objects);
+    if (!control.script.empty() || control.replaces_args || !control.variables.empty())
+      line.add("new_command", 1);
     if (control.action == JobAction::kKill && control.signal != 0)
       line.add("signal", control.signal);
     if (control.whole_array) line.add("whole_arrays", 1);

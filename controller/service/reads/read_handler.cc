@@ -12,6 +12,7 @@
 #include "controller/service/time/state_time.h"
 #include "model/codes/access.h"
 #include "model/codes/service.h"
+#include "model/tags/tags.h"
 
 namespace xce::service {
 
@@ -34,6 +35,10 @@ void ReadHandler::answer(const Request& request) {
       filter != nullptr && filter->steps_of.size() > history::kMaxJobsWithSteps) {
     replies_->fail(request, code::kTooManyStepOwners(history::kMaxJobsWithSteps));
     return;
+  }
+  if (const auto* const filter = std::get_if<JobFilter>(&request.what)) {
+    if (CodedText why = check_tags(filter->tags); !why.empty())
+      return replies_->fail(request, std::move(why));
   }
   const VisibleState visible(*state_, *request.who);
   if (has_archive_) {
@@ -65,6 +70,14 @@ void ReadHandler::answer(const Request& request) {
   replies_->send(request, std::move(reply));
 }
 
+bool ReadHandler::awaits_archived_records(Request& request, ArchivedDone done) {
+  std::vector<JobId> ids = archived_ids_of(*state_, request);
+  if (!has_archive_ || ids.empty()) return false;
+  add_archived_records(*state_, &archive_turns_, std::move(request), std::move(ids),
+                       std::move(done));
+  return true;
+}
+
 void ReadHandler::answer_with_archive(const Request& request, StateRows rows) {
   // The answer carries the current index: it excludes entries applied while the archive is read.
   Answer reply = replies_->answer_to(request);
@@ -76,6 +89,7 @@ void ReadHandler::answer_with_archive(const Request& request, StateRows rows) {
           replies_->fail(request, code::kHistoryReadFailed(page.status().message()));
           return;
         }
+        replace_outdated_rows(*state_, kept->query.filter, &page->jobs);
         merge_history(std::move(*kept), *std::move(page), request, &reply);
         replies_->send(request, std::move(reply));
       });

@@ -8,6 +8,7 @@
 #include "controller/history/archive.h"
 #include "controller/service/connections.h"
 #include "controller/service/reads/archive_turns.h"
+#include "controller/service/reads/archived_records.h"
 #include "controller/service/reads/daemon_queries.h"
 #include "controller/service/reads/estimates.h"
 #include "controller/service/reads/reads.h"
@@ -34,6 +35,8 @@ class ReadHandler {
 
   // Answers now, or when the archive or a daemon has answered.
   void answer(const Request& request);
+  // Whether the request must wait for archived records. If so, it is moved into `done` later.
+  bool awaits_archived_records(Request& request, ArchivedDone done);
   // Whether no read waits for the archive.
   bool idle() const { return archive_turns_.idle(); }
 

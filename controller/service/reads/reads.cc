@@ -108,7 +108,7 @@ std::optional<JobFilter> wanted_of(const VisibleState& state, const Request& req
     return filter;
   }
   if (filter.states != 0 && (filter.states & kEndedStates) == 0) return std::nullopt;
-  if (!filter.steps_of.empty()) return filter;
+  if (!filter.steps_of.empty() || (!filter.tags.empty() && filter.ids.empty())) return filter;
   if (filter.ids.empty())
     return filter.array_id != 0 && filter.array_id < state.next_job() ? std::make_optional(filter)
                                                                       : std::nullopt;

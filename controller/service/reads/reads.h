@@ -24,7 +24,7 @@ struct StateRows {
   uint64_t total = 0;
 };
 // The read's first half, if the archive must be asked as well: jobHist always; jobInfo and a
-// jobList of ids or of an array when jobs that they name are not in the state.
+// jobList of ids or of an array when jobs that they name are not in the state; a jobList by tags.
 std::optional<StateRows> rows_of_state(const VisibleState& state, const Request& request);
 // Both halves in one page. A job that departed in between is in both.
 void merge_history(StateRows half, history::Page page, const Request& request, Answer* answer);

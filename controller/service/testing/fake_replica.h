@@ -179,8 +179,13 @@ class FakeArchive : public history::Archive {
       std::set<JobId> ids(query.filter.ids.begin(), query.filter.ids.end());
       for (const JobId id : ids) {
         const auto record = jobs.upper_bound(id);
-        if (record != jobs.begin() && std::prev(record)->second.stands_for(id))
-          visit(part_of(std::prev(record)->second, id, 1));
+        if (record != jobs.begin() && std::prev(record)->second.stands_for(id)) {
+          const Job& whole = std::prev(record)->second;
+          if (!query.whole_records)
+            visit(part_of(whole, id, 1));
+          else if (page.jobs.empty() || page.jobs.back().id != whole.id)
+            visit(whole);
+        }
       }
       return page;
     }

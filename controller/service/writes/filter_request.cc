@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -44,8 +45,18 @@ class JobsToJudge {
   // These return false if there are too many jobs.
   bool add(JobId id, bool whole_array) {
     const Job* const job = state_.job(id);
+    if (job != nullptr && job == std::exchange(last_, job)) return true;
     if (!whole_array || (job != nullptr && job->array_id == 0)) return !job || add_record(*job);
     return add_array(job != nullptr ? job->array_id : array_behind(id));
+  }
+
+  bool add_archived(const std::vector<Job>& records) {
+    std::shared_ptr<const JobBody> body;
+    return std::all_of(records.begin(), records.end(), [&](Job job) {
+      if (job.spec.body != nullptr) body = job.spec.body;
+      job.spec.body = body;
+      return job.deleted == DeletedPart::kBody || add_record(job);
+    });
   }
 
  private:
@@ -76,9 +87,11 @@ class JobsToJudge {
     if (job.spec.step || (who.user != job.spec.user && !state_.may_control(who, job.spec)))
       return true;
     if (modifies_ && job.spec.recovery->retry_memory_limit_mb == 0) return true;
+    const JobControl& control = std::get<JobControl>(std::get<Op>(request_.what));
     Job request_alone;
     request_alone.id = job.array_id != 0 ? job.array_id : job.id;
     request_alone.spec = job.spec;
+    request_alone.attempt = state::is_selected(control, job);  // only these get the changes
     request_alone.spec.body = nullptr;  // the same for all tasks
     if (!seen_.insert(wire::encode_job(request_alone)).second) return true;
     request_.filter_jobs.push_back(job);
@@ -89,6 +102,7 @@ class JobsToJudge {
   const state::State& state_;
   Request& request_;
   const bool modifies_;
+  const Job* last_ = nullptr;
   std::set<JobId> arrays_;
   std::set<std::string> seen_;
 };
@@ -111,11 +125,14 @@ bool prepare_for_filter(const state::State& state, Request* request) {
   for (const auto& [name, host] : state.hosts())
     request->largest_memory_mb = std::max(request->largest_memory_mb, host.attrs.memory_mb);
   if (spec != nullptr) return true;
-  const JobControl& control = std::get<JobControl>(op);
+  JobControl& control = std::get<JobControl>(op);
+  if (state::is_unit_requeue(control)) std::sort(control.ids.begin(), control.ids.end());
   if (!is_requeue(control) && !state::renews_retry_limit(control)) return true;
   JobsToJudge jobs(state, request, /*modifies=*/!is_requeue(control));
-  return std::all_of(control.ids.begin(), control.ids.end(),
-                     [&](JobId id) { return jobs.add(id, control.whole_array); });
+  const auto add = [&](JobId id) { return jobs.add(id, control.whole_array); };
+  return std::all_of(control.ids.begin(), control.ids.end(), add) &&
+         std::all_of(control.downstream.begin(), control.downstream.end(), add) &&
+         jobs.add_archived(control.archived);
 }
 
 }  // namespace xce::service

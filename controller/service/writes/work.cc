@@ -18,7 +18,7 @@ constexpr uint64_t kRecordsOfLongCommand = 1000;  // which then has an entry to 
 
 // Records of the arrays that these jobs are of, and jobs that are of none.
 uint64_t records_of(const state::State& state, const JobControl& control) {
-  if (!control.whole_array) return control.ids.size();
+  if (!control.whole_array) return control.ids.size() + control.downstream.size();
   uint64_t records = 0;
   std::set<JobId> arrays;
   for (const JobId id : control.ids) {

@@ -15,8 +15,10 @@
 #include "controller/service/writes/older_records.h"
 #include "controller/service/writes/scheduler_release.h"
 #include "controller/service/writes/work.h"
+#include "controller/state/operations/commands/control.h"
 #include "controller/state/operations/site/queues.h"
 #include "model/codes/ledger.h"
+#include "model/codes/requeues.h"
 #include "model/codes/service.h"
 #include "model/types/job_queues.h"
 #include "model/types/reservation.h"
@@ -192,16 +194,41 @@ void WriteHandler::add(Request request) {
               Waiter{request.conn, request.seq, request.ask, request.deadline_ms}, us);
 }
 
+void WriteHandler::preview(Request request) {
+  name_first_tasks(*state_, &std::get<Op>(request.what));
+  if (!check_request(request)) return;
+  if (std::string user = user_with_unknown_groups(request); !user.empty()) {
+    replies_->post(LookUpGroups{std::move(user), std::move(request)});
+    return;
+  }
+  Command command;
+  command.who = *request.who;
+  command.who.groups = request.groups;
+  command.op = std::get<Op>(request.what);
+  if (!check_version(request, &command.op)) return;
+  ChangePreview preview;
+  const Result result = state_->preview(
+      std::move(command), time_of_state(*time_, *state_), [this] { replica_->keep_alive(); }, &preview);
+  if (result.status != 0) return replies_->fail(request, result.message);
+  Answer reply = replies_->answer_to(request);
+  reply.body = std::move(preview);
+  replies_->send(request, std::move(reply));
+}
+
 bool WriteHandler::check_request(const Request& request) {
   const Op& op = std::get<Op>(request.what);
   if (CodedText why; !may_change(*request.who, op, &why)) {
     replies_->fail(request, std::move(why));
     return false;
   }
-  if (const auto* control = std::get_if<JobControl>(&op);
-      control != nullptr && control->ids.size() > kMaxControlIds) {
-    replies_->fail(request, code::kTooManyJobIds(control->ids.size(), kMaxControlIds));
-    return false;
+  if (const auto* control = std::get_if<JobControl>(&op)) {
+    const size_t ids = control->ids.size() + control->downstream.size();
+    const bool is_unit = state::is_unit_requeue(*control);
+    if (ids > (is_unit ? kMaxUnitIds : kMaxControlIds)) {
+      replies_->fail(request, is_unit ? code::kRequeueTooManyJobs(kMaxUnitIds)
+                                      : code::kTooManyJobIds(ids, kMaxControlIds));
+      return false;
+    }
   }
   if (CodedText why = dependency_refusal(*state_, op); !why.empty()) {
     replies_->fail(request, std::move(why));

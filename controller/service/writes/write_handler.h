@@ -36,6 +36,8 @@ class WriteHandler {
 
   // Refuses a client's write, or queues it.
   void add(Request request);
+  // Answers what a job control would do now. The submit filter is not asked.
+  void preview(Request request);
   // Queues an operation of the controller itself.
   void add_own(Op op);
   // Queues an empty command when one is needed to raise the cluster version or to expire sessions.

@@ -48,6 +48,7 @@ class Walk {
     if (!filter.user.empty()) offer({&jobs_.of_user(filter.user)});
     if (!filter.queue.empty()) offer({&jobs_.of_queue(filter.queue)});
     if (!filter.host.empty()) offer({&jobs_.of_host(filter.host)});
+    for (const std::string& term : filter.tags) offer({&jobs_.of_tag(term)});
     if (filter.viewer) {
       std::vector<const IdSet*> sets = {&jobs_.of_user(filter.viewer->user)};
       for (const std::string& account : filter.viewer->coordinated)
@@ -152,10 +153,10 @@ class Matcher {
 int criteria(const JobFilter& filter) {
   return (filter.states != 0) + filter.to_notify + !filter.user.empty() + !filter.queue.empty() +
          !filter.host.empty() + (filter.array_id != 0) + !filter.steps_of.empty() +
-         (filter.viewer == nullptr ? 0 : 2) +
+         static_cast<int>(filter.tags.size()) + (filter.viewer == nullptr ? 0 : 2) +
          2 * (!filter.name.empty() || filter.since_ms || filter.until_ms ||
               !filter.name_contains.empty() || filter.submitted_since_ms ||
-              filter.submitted_until_ms ||
+              filter.submitted_until_ms || filter.dependent ||
               !filter.account.empty() || filter.steps != Steps::kAll);  // these have no index
 }
 

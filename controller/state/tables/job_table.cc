@@ -9,6 +9,7 @@
 #include "model/accounting/inheritance.h"
 #include "common/base/check.h"
 #include "model/fit/parts.h"
+#include "model/tags/tags.h"
 #include "model/types/attempt_numbers.h"
 #include "model/types/attempts.h"
 #include "model/types/gpu_devices.h"
@@ -280,6 +281,7 @@ void JobTable::enter(const Job& job) {
   into(by_state_[static_cast<size_t>(job.state)]);
   into(by_queue_[job.spec.queue]);
   if (!job.spec.account.empty()) into(by_account_[job.spec.account]);
+  for (const std::string& term : search_terms_of(job.spec)) into(by_tag_[term]);
   index_other_queues(job, true);
   if (job.array_id != 0) into(by_array_[job.array_id]);
   if (job.spec.step) into(all_steps_[job.spec.step->job]);
@@ -296,6 +298,7 @@ void JobTable::leave(const Job& job) {
   by_state_[static_cast<size_t>(job.state)].erase(job.id);
   drop(by_queue_, job.spec.queue, job.id);
   if (!job.spec.account.empty()) drop(by_account_, job.spec.account.get(), job.id);
+  for (const std::string& term : search_terms_of(job.spec)) drop(by_tag_, term, job.id);
   index_other_queues(job, false);
   if (job.array_id != 0) drop(by_array_, job.array_id, job.id);
   if (job.spec.step) drop(all_steps_, job.spec.step->job, job.id);
@@ -321,6 +324,15 @@ Job& JobTable::add(Job&& job) {
   job.id = next_id_;
   next_id_ += job.tasks + fit::reserved_ids(job.spec);
   return append(std::move(job));
+}
+
+Job& JobTable::put_back(Job&& job) {
+  const JobId id = job.id;
+  XCE_CHECK(is_ended(job.state) && !job.spec.step && id + job.tasks <= next_id_ && !find(id));
+  Job& kept = *jobs_.emplace(id, pool_.make(std::move(job))).first->second;
+  enter(kept);
+  count(kept, kept.state, 1);
+  return kept;
 }
 
 Job& JobTable::take_out(JobId first, uint32_t count) {

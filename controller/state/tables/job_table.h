@@ -74,6 +74,8 @@ class JobTable {
 
   // Adds a record without allocations; its tasks or parts are given the next ids.
   Job& add(Job&& job);
+  // Adds a finished record that remove() once returned. No record may have one of its IDs.
+  Job& put_back(Job&& job);
   // Gives some tasks of one record, `count` of them from the id `first` on, a record of their own.
   // What is left on either side stays as it was.
   Job& take_out(JobId first, uint32_t count);
@@ -81,7 +83,7 @@ class JobTable {
   Job remove(JobId id);
 
   void set_state(Job& job, JobState state);
-  // What one that has not ended asks for now; its user and step stay.
+  // What one that has not ended asks for now; its user, tags and step stay.
   void set_spec(Job& job, JobSpec spec);
   void set_avoided(Job& job, AvoidedHosts avoided);
   void set_allocs(Job& job, std::vector<Alloc> allocs);
@@ -105,6 +107,8 @@ class JobTable {
   const IdSet& of_host(const std::string& host) const { return lookup(by_host_, host); }
   const IdSet& of_user(const std::string& user) const;
   const IdSet& of_account(const std::string& name) const { return lookup(by_account_, name); }
+  // `term` is KEY=VALUE, or KEY for any value.
+  const IdSet& of_tag(const std::string& term) const { return lookup(by_tag_, term); }
   const IdSet& of_array(JobId array) const { return lookup(by_array_, array); }
   // Commands that run or wait inside that job (JobSpec::step); or all of it that are kept.
   const IdSet& steps_of(JobId job) const { return lookup(steps_, job); }
@@ -194,7 +198,7 @@ class JobTable {
   JobId next_id_ = 1;
   std::array<IdSet, kJobStates> by_state_;
   std::array<uint64_t, kJobStates> tasks_{};  // by state
-  std::map<std::string, IdSet> by_queue_, by_host_, by_account_;
+  std::map<std::string, IdSet> by_queue_, by_host_, by_account_, by_tag_;
   std::map<std::string, UserRecord> users_;
   std::map<JobId, IdSet> by_array_;
   std::map<JobId, IdSet> steps_, waiting_steps_, sharing_steps_, all_steps_;  // by their job

@@ -9,7 +9,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/operations/commands/control_request.h"
+#include "controller/state/operations/commands/effects.h"
 #include "controller/state/operations/commands/orders.h"
+#include "controller/state/operations/commands/revival.h"
 #include "controller/state/operations/commands/submit.h"
 #include "controller/state/operations/jobs/admission/admission.h"
 #include "controller/state/operations/jobs/admission/base_release_0_4.h"
@@ -38,12 +40,14 @@
 #include "model/codes/jobs.h"
 #include "model/codes/parts.h"
 #include "model/codes/reasons.h"
+#include "model/codes/requeues.h"
 #include "model/codes/rights.h"
 #include "model/codes/service.h"
 #include "model/fit/parts.h"
 #include "model/types/job_queues.h"
 #include "model/types/size.h"
 #include "model/types/verdicts.h"
+#include "submission/sheet/sheet_rows.h"
 
 namespace xce::state {
 namespace controls {
@@ -71,6 +75,7 @@ constexpr uint32_t kFileNames = kName | bit_of(JobChange::stdout_path) |
 constexpr uint32_t kSignalKill = 9;
 constexpr uint32_t kSignalContinue = 18;
 constexpr size_t kMaxChecked = 500;
+constexpr size_t kMaxCheckedAsUnit = 10'000;
 constexpr size_t kMaxRefusalsTold = 3;
 
 const Orders& orders(const Request& request) {
@@ -81,14 +86,6 @@ const Orders& orders(const Request& request) {
 bool kills_as_administrator(const Request& request, const Job& job) {
   return request.follows(rule::kHoldFlags) && is_administrator(request) &&
          request.command.who.user != job.spec.user;
-}
-
-// Signals but KILL end nothing by themselves: the job gets them, and goes on or not.
-bool is_event(const Request& request) {
-  const JobControl& control = request.control;
-  return control.action == JobAction::kKill && control.signal != 0 &&
-         request.follows(rule::kSignalsAreEvents) &&
-         (control.signal != kSignalKill || control.signal_to != SignalTo::kAll);
 }
 
 // Of the person who asks; see Job::ended_by.
@@ -113,6 +110,7 @@ Verdict signal(const Request& request, const Tasks& of) {
   // Steps are told by control_steps; tasks without a script are what steps are elsewhere.
   if (to == SignalTo::kSteps && !of.job.spec.step && of.job.spec.options->launch != Launch::kTasks)
     return has_steps ? changed() : unchanged(code::kJobHasNoSteps(label(of)));
+  if (request.is_dry()) return changed();
   send_signal(request.context, own(request, of), request.control.signal, to);
   return changed();
 }
@@ -146,6 +144,7 @@ Verdict kill(const Request& request, const Tasks& of) {
   if (is_event(request) && (request.follows(rule::kPendingSignals) || !is_waiting(of.job.state) ||
                             request.control.signal_to != SignalTo::kAll))
     return signal(request, of);
+  if (request.is_dry()) return changed();
   if (is_waiting(of.job.state)) {  // why it waited, it keeps
     Job& job = own(request, of);
     job.ended_by = request.ender;
@@ -346,6 +345,7 @@ Verdict modify(const Request& request, const Tasks& of) {
   CodedText notice = ended.message;
   if (request.follows(rule::kCheckEnlargedJobs) && !admitted.message.empty())
     notice = extended(notice, admitted.message);
+  if (request.is_dry()) return {true, 0, std::move(notice)};
   Job& job = own(request, of);
   if (mask & kTimeLimit) keep_charge_so_far(request.context, job);
   request.context.tables.jobs.set_spec(job, std::move(spec));
@@ -367,33 +367,69 @@ Verdict modify(const Request& request, const Tasks& of) {
   return {true, 0, std::move(notice)};
 }
 
+// Gives the job the script, arguments and variables of the request.
+Result replace_body(const Request& request, const Tasks& of, Job& job) {
+  if (!request.control.script.empty() && job.spec.body->script.empty())
+    return refuse(code::kRequeueHasNoScript(label(of)));
+  if (request.old_body != job.spec.body) {
+    request.old_body = job.spec.body;
+    request.new_body = changed_body(*job.spec.body, request.control);
+    if (!request.is_dry())
+      request.new_body = request.context.tables.interner.share(std::move(request.new_body));
+  }
+  // The tasks of an array count their sheet once, so it must stay the same.
+  if (sheet_in(request.new_body->env) != sheet_in(job.spec.body->env))
+    return refuse(code::kRequeueVariableInvalid());
+  job.spec.body = request.new_body;
+  if (Result r = check_size(job); r.status) return r;
+  const Tables& tables = request.context.tables;
+  return check_limits(tables, request.command.who, job.spec.user, tables.jobs.live().use_of(job));
+}
+
 // From 0.5 on, a requeue can change what a finished job requests. A refusal changes nothing.
 Verdict requeue_with_changes(const Request& request, const Tasks& of) {
   constexpr uint32_t kResources = kMemory | kMemoryPerCpu | kTimeLimit | bit_of(JobChange::cpus);
+  constexpr uint32_t kOfUnit = kResources | kInParts | kQueue | bit_of(JobChange::tasks) |
+                               bit_of(JobChange::wanted_hosts) | bit_of(JobChange::refused_hosts);
   const uint32_t mask = request.control.modify_mask;
-  if (mask == 0 || !request.follows(rule::kRequeueWithChanges))
+  const bool is_unit = request.control.precondition != 0, has_body = changes_body(request.control);
+  if ((mask == 0 && !has_body) || !request.follows(rule::kRequeueWithChanges))
     return orders(request).requeue(request, of);
-  if (mask & ~kResources) return refused(code::kRequeueChangeNotAllowed());
+  if (is_unit && (mask & ~kOfUnit)) return refused(code::kRequeueChangeUnsupported());
+  if (!is_unit && (mask & ~kResources)) return refused(code::kRequeueChangeNotAllowed());
   if (!is_ended(of.job.state)) return refused(of, code::kRequeueChangeNeedsEndedJob);
-  if (++*request.checked > kMaxChecked) return refused(code::kTooManyJobsToRequeue(kMaxChecked));
+  if (const size_t most = is_unit ? kMaxCheckedAsUnit : kMaxChecked; ++*request.checked > most)
+    return refused(code::kTooManyJobsToRequeue(most));
   Job waiting = of.job;
   waiting.state = JobState::kPending;
   if (Verdict no = check_modify(request, {waiting, of.first, of.count}); no.status) return no;
   Job modified = of.job;
   modified.spec = changed_spec(request, of.job);
+  if (Result r = has_body ? replace_body(request, of, modified) : Result(); r.status)
+    return refused(r);
   if (Result r = check_change(request.context.tables, modified.spec, &request.workers_release);
       r.status)
     return refused(r);
   if (Result r = settle_changed_job(request, of, modified.spec); r.status) return refused(r);
   // This admits the request of `modified`, and then gives it to the stored job.
   Verdict verdict = orders(request).requeue(request, {modified, of.first, of.count});
-  if (!verdict.status) note_who_set_time_limit(request, request.context.tables.jobs.at(of.first));
+  if (!verdict.status && !request.is_dry())
+    note_who_set_time_limit(request, request.context.tables.jobs.at(of.first));
   return verdict;
+}
+
+// A job that waits for a requeued one needs no change, but the scheduler must judge it again.
+Verdict keep_waiting(const Request& request, const Tasks& of) {
+  if (request.is_dry()) return unchanged();
+  Job& record = request.context.tables.jobs.at(of.job.id);
+  ++record.version;
+  request.context.touch(record);
+  return unchanged();
 }
 
 // What is done to a running job is done to the commands that run in it.
 void control_steps(const Request& request, const Job& job) {
-  if (!has_hosts(job.state)) return;
+  if (!has_hosts(job.state) || request.is_dry()) return;
   const IdSet steps = request.context.tables.jobs.steps_of(job.id);  // a copy: some may end here
   for (const JobId id : steps) {
     const Tasks step = all_of(request.context.tables.jobs.at(id));
@@ -421,8 +457,11 @@ Verdict check_owner(const Request& request, const Tasks& of) {
     return refused(
         denial_for_job(tables, label(of), code::kControlNeedsJobOwner(label(of), job.user)));
   const uint32_t mask = request.control.modify_mask;
-  if (mask == 0 || has_right_for(tables, who, authz::Right::kJobContents, job)) return {};
-  if (mask & kFileNames) return refused(authz::role_required(authz::Right::kJobContents));
+  const bool has_body = changes_body(request.control);
+  if ((mask == 0 && !has_body) || has_right_for(tables, who, authz::Right::kJobContents, job))
+    return {};
+  if ((mask & kFileNames) || has_body)
+    return refused(authz::role_required(authz::Right::kJobContents));
   if ((mask & bit_of(JobChange::account)) &&
       !has_right_for(tables, who, authz::Right::kControlJobs,
                      with_changes(job, request.control.modify, mask)))
@@ -452,6 +491,7 @@ Verdict check_room(const Request& request, const Tasks& of) {
 }
 
 Verdict act_on(const Request& request, const Tasks& of) {
+  if (request.is_downstream && is_waiting(of.job.state)) return keep_waiting(request, of);
   if (Verdict no = check_room(request, of); no.status) return no;
   control_steps(request, of.job);
   switch (request.control.action) {
@@ -519,6 +559,7 @@ class Sum {
     ++told_;
     return true;
   }
+  bool has_refusal() const { return first_status_ != 0; }
   bool has_denial() const { return denied_; }
   Result result() {
     if (told_ > kMaxRefusalsTold)
@@ -537,21 +578,79 @@ class Sum {
   size_t told_ = 0;
 };
 
-void control_tasks(const Request& request, const std::vector<JobId>& ids, Sum& sum) {
+// For tasks that the caller may not control, and for IDs without a job.
+void pass_over(const Request& request, JobId first, uint32_t tasks, Verdict verdict, Sum& sum) {
+  if (request.is_dry()) request.effects->add_unseen(first, tasks, verdict);
+  sum.add(std::move(verdict), tasks);
+}
+
+void add_verdict(const Request& request, const Tasks& of, Verdict verdict, Sum& sum) {
+  if (request.is_dry()) request.effects->add(request, of, verdict);
+  sum.add(std::move(verdict), of.count);
+}
+
+// Controls the tasks of one record that have consecutive IDs from `next` on. Returns the next ID.
+const JobId* control_record(const Request& request, const JobId* next, const JobId* end,
+                            const ArchivedJobs* archived, Sum& sum) {
   const JobTable& jobs = request.context.tables.jobs;
-  for (size_t i = 0; i < ids.size();) {
-    const Job* job = jobs.find(ids[i]);
-    if (job == nullptr) {
-      sum.add(of_none(request.control.action, ids[i++], jobs), 0);
-      continue;
+  const Job* job = jobs.find(*next);
+  const ArchivedJobs::Record* const old = job || !archived ? nullptr : archived->find(*next);
+  if (old != nullptr) job = &old->job;
+  if (job == nullptr) {
+    pass_over(request, *next, 1, of_none(request.control.action, *next, jobs), sum);
+    return next + 1;
+  }
+  Tasks tasks{*job, *next++, 1};
+  for (; next != end && *next == tasks.first + tasks.count && job->stands_for(*next); ++next)
+    ++tasks.count;
+  if (Verdict no = check_owner(request, tasks); no.status) {
+    pass_over(request, tasks.first, tasks.count, std::move(no), sum);
+  } else if (old != nullptr && !old->obstacle.empty()) {
+    add_verdict(request, tasks, refused(old->obstacle), sum);
+  } else if (old != nullptr && !request.is_dry()) {
+    sum.add(control_one(request, {revive(request.context, *job), tasks.first, tasks.count}),
+            tasks.count);
+  } else {
+    add_verdict(request, tasks, control_one(request, tasks), sum);
+  }
+  return next;
+}
+
+void control_tasks(const Request& request, const std::vector<JobId>& ids, Sum& sum) {
+  const JobId* const end = ids.data() + ids.size();
+  for (const JobId* next = ids.data(); next != end;)
+    next = control_record(request, next, end, nullptr, sum);
+}
+
+std::vector<JobId> sorted_once(std::vector<JobId> ids) {
+  std::sort(ids.begin(), ids.end());
+  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  return ids;
+}
+
+// Requeues jobs with their dependents, in the order of their IDs. A limit can still refuse one that
+// the dry run has accepted. The later ones may need its output, so they are then left alone.
+void requeue_unit(const Request& request, const std::vector<JobId>& selected, Sum& sum) {
+  const ArchivedJobs archived(request.context.tables, request.command.who, request.control);
+  JobControl unchanged;
+  unchanged.action = request.control.action;
+  const Request later{request.context, request.command, unchanged,       request.who,
+                      request.ender,   request.checked, request.effects, /*is_downstream=*/true};
+  std::vector<JobId> all = request.control.downstream;
+  all.insert(all.end(), selected.begin(), selected.end());
+  all = sorted_once(std::move(all));
+  const auto is_named = [&selected](JobId id) {
+    return std::binary_search(selected.begin(), selected.end(), id);
+  };
+  for (const JobId *next = all.data(), *const last = next + all.size(); next != last;) {
+    const bool are_selected = is_named(*next);
+    const JobId* const end =
+        std::find_if(next, last, [&](JobId id) { return is_named(id) != are_selected; });
+    while (next != end) {
+      if (sum.has_refusal() && !request.is_dry())
+        return sum.add({false, 0, code::kRequeueInterrupted(*next)}, 0);
+      next = control_record(are_selected ? request : later, next, end, &archived, sum);
     }
-    Tasks tasks{*job, ids[i++], 1};
-    while (i < ids.size() && ids[i] == tasks.first + tasks.count && job->stands_for(ids[i])) {
-      ++tasks.count;
-      ++i;
-    }
-    Verdict no = check_owner(request, tasks);
-    sum.add(no.status ? std::move(no) : control_one(request, tasks), tasks.count);
   }
 }
 
@@ -600,7 +699,7 @@ void control_arrays(const Request& request, const std::vector<JobId>& ids, Sum& 
     // All tasks have the same owner, but a coordinator's rights depend on each task's account.
     const bool checks_each = request.command.who.site_role == SiteRole::kCoordinator;
     if (Verdict no = checks_each ? Verdict() : check_owner(request, first); no.status) {
-      sum.add(std::move(no), first.count);
+      pass_over(request, first.first, first.count, std::move(no), sum);
       continue;
     }
     bool seen_ended = false;
@@ -608,13 +707,13 @@ void control_arrays(const Request& request, const std::vector<JobId>& ids, Sum& 
       Job& job = record != nullptr ? *record : jobs.at(id);
       const Tasks tasks{job, job.id, job.tasks, &job};
       if (Verdict no = checks_each ? check_owner(request, tasks) : Verdict(); no.status) {
-        sum.add(std::move(no), tasks.count);
+        pass_over(request, tasks.first, tasks.count, std::move(no), sum);
         continue;
       }
       if (same_for_ended && is_ended(tasks.job.state) && std::exchange(seen_ended, true) &&
-          sum.add_repeated())
+          !request.is_dry() && sum.add_repeated())
         continue;
-      sum.add(control_one(request, tasks), tasks.count);
+      add_verdict(request, tasks, control_one(request, tasks), sum);
     }
   }
   control_tasks(request, others, sum);
@@ -641,8 +740,20 @@ void control_in_order(const Request& request, Sum& sum) {
       control_tasks(request, {id}, sum);
 }
 
-Result apply_control(ApplyContext& context, const Command& command, const JobControl& control) {
+bool is_variable(const std::string& entry) {
+  const size_t equals = entry.find('=');
+  return equals != 0 && equals != std::string::npos;
+}
+
+// With `effects`, this changes nothing.
+Result apply_control(ApplyContext& context, const Command& command, const JobControl& control,
+                     Effects* effects) {
   if (control.ids.empty()) return refuse(code::kNoJobSpecified());
+  const bool is_unit = is_unit_requeue(control);
+  if (!is_unit && (changes_body(control) || !control.downstream.empty()))
+    return refuse(code::kRequeueNeedsPrecondition());
+  if (!std::all_of(control.variables.begin(), control.variables.end(), is_variable))
+    return refuse(code::kRequeueVariableInvalid());
   if (command.filter_rejected) return refuse(code::kFilterRejected(command.filter_message));
   if (control.action == JobAction::kNotified) return take_notification(context, command, control);
   if (control.action == JobAction::kTaskFailed) return take_task_failure(context, command, control);
@@ -663,22 +774,31 @@ Result apply_control(ApplyContext& context, const Command& command, const JobCon
       bounded)
     return refuse(code::kFieldTooLong("comment", kMaxTextBytes));
   if (control.signal > 64) return refuse(code::kNoSuchSignal(control.signal));
-  std::vector<JobId> ids = control.ids;
-  std::sort(ids.begin(), ids.end());
-  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  const std::vector<JobId> ids = sorted_once(control.ids);
   Sum sum;
   size_t checked = 0;
   const Request request{
       context, command, control, words_for(command.who, context.tables.version), ender(command.who),
-      &checked};
+      &checked, effects};
   if (!request.follows(rule::kArrayRecords))
     control_in_order(request, sum);
+  else if (is_unit)
+    requeue_unit(request, ids, sum);
   else if (control.whole_array)
     control_arrays(request, ids, sum);
   else
     control_tasks(request, ids, sum);
   context.denied_a_job = sum.has_denial();
   return sum.result();
+}
+
+Result apply_settled(ApplyContext& context, const Command& command, const JobControl& control,
+                     Effects* effects) {
+  if (!(control.modify_mask & bit_of(JobChange::gres)))
+    return apply_control(context, command, control, effects);
+  JobControl settled = control;
+  settle_card_types(context.tables, settled.modify);
+  return apply_control(context, command, settled, effects);
 }
 
 }  // namespace
@@ -717,12 +837,37 @@ bool renews_retry_limit(const JobControl& control) {
          (control.modify_mask & (controls::kMemory | controls::kMemoryPerCpu)) != 0;
 }
 
+bool is_unit_requeue(const JobControl& control) {
+  return control.precondition != 0 && !control.whole_array &&
+         (control.action == JobAction::kRequeue || control.action == JobAction::kRequeueHold);
+}
+
+bool is_selected(const JobControl& control, const Job& record) {
+  if (!is_unit_requeue(control)) return true;
+  const auto first = std::lower_bound(control.ids.begin(), control.ids.end(), record.id);
+  return first != control.ids.end() && record.stands_for(*first);
+}
+
+Result preview_control(ApplyContext& context, const Command& command, const JobControl& control,
+                       ChangePreview* preview) {
+  if (control.action > JobAction::kRequeueHold) return refuse(code::kUnknownJobAction());
+  const WorkBudget work = context.tables.work;
+  controls::Effects effects;
+  Result result = controls::apply_settled(context, command, control, &effects);
+  context.tables.work = work;
+  *preview = std::move(effects).finish();
+  return preview->effects.empty() ? result : Result();
+}
+
 Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control) {
-  if (!(control.modify_mask & bit_of(JobChange::gres)))
-    return controls::apply_control(context, command, control);
-  JobControl settled = control;
-  settle_card_types(context.tables, settled.modify);
-  return controls::apply_control(context, command, settled);
+  if (control.precondition != 0 && !command.filter_rejected) {
+    ChangePreview preview;
+    const Result tried = preview_control(context, command, control, &preview);
+    if (tried.status != 0 && !control.ids.empty()) return tried;
+    if (preview.digest != control.precondition) return refuse(code::kPreconditionFailed());
+    if (control.ids.empty()) return {};  // as the dry run has said
+  }
+  return controls::apply_settled(context, command, control, nullptr);
 }
 
 }  // namespace xce::state

@@ -41,7 +41,20 @@ JobSpec with_changes(const JobSpec& spec, const JobSpec& to, uint32_t mask);
 // such limit, so it must name a single job or array.
 bool renews_retry_limit(const JobControl& control);
 
-// Result.count: jobs changed. E_XCE_NOENT, E_XCE_PERM, E_XCE_INVALID.
+// Whether this is a requeue that may name archived and downstream jobs: docs/internals/requeues.md.
+bool is_unit_requeue(const JobControl& control);
+
+// Whether the control's changes apply to a task of this record, because it is not only downstream.
+// The IDs of a unit requeue must be sorted.
+bool is_selected(const JobControl& control, const Job& record);
+
+// Finds what control_jobs() would do, and changes nothing. Fails only if the request as a whole is
+// invalid. Of the control's precondition, it matters only whether there is one.
+Result preview_control(ApplyContext& context, const Command& command, const JobControl& control,
+                       ChangePreview* preview);
+
+// Result.count: jobs changed. E_XCE_STALE: the precondition is not the digest of the preview.
+// E_XCE_NOENT, E_XCE_PERM, E_XCE_INVALID.
 Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control);
 
 }  // namespace xce::state

@@ -5,10 +5,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/check.h"
 #include "controller/state/operations/jobs/admission/admission.h"
 #include "controller/state/tables/tables.h"
 #include "model/codes/bounded_work.h"
@@ -61,6 +63,8 @@ Verdict refused(const Tasks& of, code::Code<kArguments> refusal, const More&... 
   return refused(refusal(label(of), name_of(of.job.state), more...));
 }
 
+class Effects;
+
 struct Request {
   ApplyContext& context;
   const Command& command;
@@ -68,10 +72,16 @@ struct Request {
   const std::string who;  // for messages
   const uint32_t ender;   // see Job::ended_by
   size_t* checked;        // jobs of which more than their record had to be looked at
+  // Set in a dry run, in which an order must return before it changes anything.
+  Effects* effects = nullptr;
+  bool is_downstream = false;  // the request is for JobControl::downstream
 
   mutable CodedText last_reason = {};
   mutable ClusterVersion workers_release = 0;  // see check_change()
+  // The last body that a requeue has replaced, and its replacement.
+  mutable std::shared_ptr<const JobBody> old_body = {}, new_body = {};
 
+  bool is_dry() const { return effects != nullptr; }
   bool follows(const Rule& rule) const { return context.tables.follows(rule); }
   // A reason that names the caller. The many jobs of one request share it.
   const CodedText& reason(code::Code<1> by_user) const {
@@ -80,8 +90,18 @@ struct Request {
   }
 };
 
+// Signals but KILL end nothing by themselves: the job gets them, and goes on or not.
+inline bool is_event(const Request& request) {
+  constexpr uint32_t kKill = 9;
+  const JobControl& control = request.control;
+  return control.action == JobAction::kKill && control.signal != 0 &&
+         request.follows(rule::kSignalsAreEvents) &&
+         (control.signal != kKill || control.signal_to != SignalTo::kAll);
+}
+
 // The record of these tasks alone, to be changed.
 inline Job& own(const Request& request, const Tasks& of) {
+  XCE_CHECK(!request.is_dry());  // which only the primary makes, so the replicas would differ
   return of.whole != nullptr ? *of.whole : take_out(request.context, of.first, of.count);
 }
 

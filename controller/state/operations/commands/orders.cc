@@ -26,6 +26,7 @@ Verdict suspend(const Request& request, const Tasks& of) {
   if (of.job.desired == Desired::kKill) return refused(of, code::kJobBeingKilled);
   const bool admin = is_administrator(request);
   if (of.job.desired == Desired::kSuspend && !admin) return unchanged();
+  if (request.is_dry()) return changed();
   Job& job = own(request, of);
   const bool paused = admin && begin_pause(request.context, job);
   const bool lent = admin && request.control.lend_cpus && lend_cpus(request.context, job);
@@ -43,6 +44,7 @@ Verdict resume(const Request& request, const Tasks& of) {
   if (of.job.desired == Desired::kKill) return refused(of, code::kJobBeingKilled);
   if (of.job.desired == Desired::kRun && of.job.state != JobState::kSuspended) return unchanged();
   if (Verdict no = check_admin_suspend(request, of); no.status) return no;
+  if (request.is_dry()) return changed();
   Job& job = own(request, of);
   if (job.attempts->may_be_replaced) {
     end_pause(request.context, job, request.context.now_ms);
@@ -84,6 +86,7 @@ Verdict hold(const Request& request, const Tasks& of) {
   if (!waits && !of.job.spec.options->calendar.empty())
     return refused(of, code::kCannotHoldRunningRecurringJob);
   if (is_held_by_caller(request, of.job)) return unchanged();
+  if (request.is_dry()) return changed();
   Job& job = own(request, of);
   set_hold(request, job);
   if (!waits) {
@@ -110,6 +113,7 @@ Verdict release(const Request& request, const Tasks& of) {
   if (waits)
     if (Result r = admit_next(request, of, {Route::kRelease, request.command.who}, spec); r.status)
       return refused(r);
+  if (request.is_dry()) return changed();
   Job& job = own(request, of);
   job.user_hold = job.admin_hold = false;
   if (!waits) {
@@ -154,6 +158,7 @@ Verdict requeue_ended(const Request& request, const Tasks& of) {
   if (Result r = admit_next(request, of, {Route::kRequeue, request.command.who, of.count}, spec);
       r.status)
     return refused(r);
+  if (request.is_dry()) return changed();
   Job& job = own(request, of);
   record_attempt(tables, job);
   job.why = Why::kNone;
@@ -194,6 +199,7 @@ Verdict requeue_running(const Request& request, const Tasks& of) {
   JobSpec spec = of.job.spec;
   if (!admin)
     if (Result r = admit_next_run(request, of, spec); r.status) return refused(r);
+  if (request.is_dry()) return changed();
   tables.requeue_wanted.insert(of.first);
   Job& job = own(request, of);
   if (!admin && request.follows(rule::kRequeueIsNewWork))

@@ -32,8 +32,10 @@
 #include "model/codes/scheduler.h"
 #include "model/codes/service.h"
 #include "model/codes/steps.h"
+#include "model/codes/tags.h"
 #include "model/container/container_options.h"
 #include "model/fit/parts.h"
+#include "model/tags/tags.h"
 #include "model/types/daemon_release.h"
 #include "model/types/fields.h"
 #include "model/types/job_queues.h"
@@ -232,6 +234,17 @@ Result settle_request(const Tables& tables, JobSpec& spec) {
   return check_resources(tables, spec, &workers_release);
 }
 
+// A job gets the tags of the job that submits it. Steps have none: they follow their job.
+Result settle_tags(const Tables& tables, const Command& command, JobSpec& spec) {
+  if (const CodedText why = check_tags(spec.options->tags); !why.empty()) return refuse(why);
+  if (spec.step && !spec.options->tags.empty()) return refuse(code::kStepHasTags());
+  const Job* const parent = spec.step ? nullptr : tables.jobs.find(command.origin_job);
+  const bool inherits = parent != nullptr && parent->spec.user == spec.user;
+  add_default_tags(inherits ? parent->spec.options->tags : std::vector<std::string>(), &spec);
+  const CodedText why = check_tags(spec.options->tags);
+  return why.empty() ? Result() : refuse(why);
+}
+
 // Admits a job that is not a step, and completes its request. A success may have a message.
 Result admit_new_job(const Tables& tables, const Identity& who, JobSpec& spec) {
   if (Result r = check_priority(who, spec); r.status && tables.follows(rule::kPrivilegedPriority))
@@ -308,6 +321,7 @@ Result try_submit(const Tables& tables, const Identity& who, int64_t now_ms, Job
   if (spec.step) return refuse(code::kTrialJobIsStep());
   if (Result r = set_owner(who, spec); r.status) return r;
   if (Result r = check_texts(tables, spec); r.status) return r;
+  if (Result r = settle_tags(tables, Command(), spec); r.status) return r;
   if (Result r = settle_request(tables, spec); r.status) return r;
   if (Result r = admit_new_job(tables, who, spec); r.status) return r;
   complete_job(tables, now_ms, *job);
@@ -370,6 +384,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
           spec.submit_key.empty() ? nullptr : tables.keys.find(spec.user, spec.submit_key))
     return duplicate(*made, spec);
   if (command.filter_rejected) return refuse(code::kFilterRejected(command.filter_message));
+  if (Result r = settle_tags(tables, command, spec); r.status) return r;
   if (Result r = settle_request(tables, spec); r.status) return r;
   if (spec.step) {
     if (!spec.recovery.empty()) return refuse(code::kStepHasRecoveryOptions());
