@@ -137,7 +137,8 @@ SplitArguments split_arguments(const std::vector<std::string>& args, Registry* r
     if (split.command != nullptr) respell_verb(at, split.command->app, &split.own);
     if (split.command != nullptr && args[at] == "host")
       imply_show(at, split.command->app, &split.own);
-    if (split.command != nullptr && args[at] == "join") take_tail_after_dashes(&split);
+    if (split.command != nullptr && (args[at] == "join" || args[at] == "requeue"))
+      take_tail_after_dashes(&split);
     return split;
   }
   split.own.push_back(args[at++]);

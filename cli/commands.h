@@ -80,7 +80,8 @@ void register_wait(Registry* registry);          // wait
 void register_why(Registry* registry);           // why
 void register_logs(Registry* registry);          // logs
 void register_cp(Registry* registry);            // cp
-void register_control(Registry* registry);       // kill hold release suspend resume requeue modify
+void register_control(Registry* registry);       // kill hold release suspend resume modify
+void register_requeue(Registry* registry);       // requeue
 void register_checkpoint(Registry* registry);    // checkpoint, progress
 void register_queues(Registry* registry);        // queues, queue add modify ...
 void register_reservations(Registry* registry);  // reservation create modify list delete

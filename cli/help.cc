@@ -56,7 +56,7 @@ constexpr std::pair<const char*, const char*> kJobOptionTopics[] = {
      "container-image container-name container-mounts container-workdir container-env "
      "container-mount-home container-readonly container-remap-root container-entrypoint"},
     {"Accounts and notifications",
-     "account qos reservation comment mail webhook notify-failure-only"}};
+     "account qos reservation tag comment mail webhook notify-failure-only"}};
 
 constexpr char kFirstScreenEnd[] = R"(More       xce help COMMAND, xce help admin, xce help all
 

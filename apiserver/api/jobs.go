@@ -28,6 +28,7 @@ type listJobsInput struct {
 	Name      string   `query:"name" maxLength:"1024"`
 	NamePart  string   `query:"name_contains" maxLength:"1024" doc:"only jobs whose name contains this text, in any case"`
 	Account   string   `query:"account" maxLength:"255" doc:"only jobs charged to this account"`
+	Tags      []string `query:"tag,explode" maxItems:"32" doc:"only jobs with this tag, as KEY=VALUE or KEY, including archived ones; may be repeated"`
 	From      string   `query:"submitted_since" maxLength:"40" doc:"only jobs submitted at or after this time, given like ended_since" example:"2026-01-31"`
 	Before    string   `query:"submitted_until" maxLength:"40" doc:"only jobs submitted before this time"`
 	ArrayID   uint64   `query:"array_id" doc:"only tasks of this array"`
@@ -51,6 +52,7 @@ type jobQuery struct {
 	Name       string   `json:"name,omitempty"`
 	NamePart   string   `json:"name_contains,omitempty"`
 	Account    string   `json:"account,omitempty"`
+	Tags       []string `json:"tags,omitempty"`
 	From       string   `json:"submitted_since_time,omitempty"`
 	Before     string   `json:"submitted_until_time,omitempty"`
 	ArrayID    uint64   `json:"array_id,omitempty"`
@@ -224,7 +226,7 @@ func modify(in *changeInput, wholeArray bool) write {
 
 func (s *Server) list(ctx context.Context, in *listJobsInput, operation string) (*answer, error) {
 	query := jobQuery{IDs: in.ID, States: in.State, User: in.User, Queue: in.Queue, Host: in.Host, Name: in.Name, ArrayID: in.ArrayID, Limit: in.Limit,
-		Descending: in.Order == "desc", Steps: in.Steps, NamePart: in.NamePart, Account: in.Account, operation: operation}
+		Descending: in.Order == "desc", Steps: in.Steps, NamePart: in.NamePart, Account: in.Account, Tags: in.Tags, operation: operation}
 	if in.StepOf != 0 {
 		query.StepsOf = []uint64{in.StepOf}
 	}

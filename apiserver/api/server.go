@@ -205,6 +205,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	s.learn(s.document.Components.Schemas)
 	api.UseMiddleware(s.guard)
 	s.registerJobs(api)
+	s.registerJobChanges(api)
 	s.registerCheckpoints(api)
 	s.registerArrays(api)
 	s.registerHosts(api)

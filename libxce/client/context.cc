@@ -308,7 +308,8 @@ void Context::encode(Operation* op, const CallOptions& options, capnp::MessageBu
   }
   if (op->category == Category::kWrite && role() == HostRole_user) put_origin(request);
   op->encode(request.initOp());
-  if (op->chosen) request.setOpHash(canonical_hash(request.getOp().asReader()));
+  if (op->chosen)
+    request.setOpHash(op->hash != 0 ? op->hash : canonical_hash(request.getOp().asReader()));
 }
 
 int Context::take_answer(Operation* op, const Loop::Call& call) {

@@ -70,6 +70,7 @@ struct Operation {
   std::function<int(wire::Reply::Reader)> accept;
   std::string after;  // of a list: the name behind which it is to begin
   bool stale_ok = false;
+  uint64_t hash = 0;  // tells writes under one operation id apart; 0: that of the message
   // Of a write; set by run() before it calls encode.
   std::optional<xce_op_id_t> chosen;  // its caller's own operation id
   uint64_t number = 0;                // that no other write of this client, or of that id, has

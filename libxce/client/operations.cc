@@ -15,6 +15,7 @@
 #include "model/codes/client.h"
 #include "model/codes/old_texts.h"
 #include "model/codes/steps.h"
+#include "model/tags/tags.h"
 #include "model/wire/by_fields.h"
 
 namespace xce::client {
@@ -109,6 +110,14 @@ int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, Result* result, bool* too
   return rc;
 }
 
+// A user's job gets the tags in XCE_TAGS, whichever program submits it.
+JobSpec with_tags_of_process(xcecli_ctx_t ctx, JobSpec spec) {
+  const std::string tags = or_empty(std::getenv(kTagsVariable));
+  if (!tags.empty() && !spec.step && ctx->role() == HostRole_user)
+    add_default_tags(split_tags(tags), &spec);
+  return spec;
+}
+
 // A script runs before the controllers have the report of its start, so its first step waits.
 int submit_job(xcecli_ctx_t ctx, const JobSpec& spec, Result* result) {
   constexpr int kFirstPauseMs = 4, kLastPauseMs = 4096;
@@ -182,7 +191,8 @@ uint64_t body_hash(JobSpec spec) {
 
 int write(xcecli_ctx_t ctx, const Op& op, Result* result) {
   if (ctx == nullptr) return -EINVAL;
-  if (const auto* spec = std::get_if<JobSpec>(&op)) return submit_job(ctx, *spec, result);
+  if (const auto* spec = std::get_if<JobSpec>(&op))
+    return submit_job(ctx, with_tags_of_process(ctx, *spec), result);
   return call(
       ctx, std::holds_alternative<Notify>(op) ? Category::kFireAndForget : Category::kWrite,
       [&](OpBuilder to) { wire::write_op(op, to); },

@@ -71,6 +71,7 @@ ReportRequest read_report_request(const JsonRequest& from, int64_t now_ms) {
                     {"account", &options.account},
                     {"user", &options.user},
                     {"queue", &options.queue},
+                    {"tag", &options.tag},
                     {"format", &format}});
   if (format != "json" && format != "csv") {
     throw BadRequest(code::kInvalidJsonValue("format", "must be json or csv"));

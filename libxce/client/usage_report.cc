@@ -81,6 +81,7 @@ int usage_of_jobs(xcecli_ctx_t ctx, const report::Query& query, int64_t ended_be
   filter.steps = Steps::kNone;
   filter.user = sole_name(query.users);
   filter.queue = sole_name(query.queues);
+  filter.tags = query.tags;
   filter.submitted_until_ms = query.period.until_ms;
   filter.states = kAliveStates;
   if (const int rc = each_reported_job(ctx, jobs, filter, add); rc < 0) return rc;
@@ -104,19 +105,28 @@ int usage_report(xcecli_ctx_t ctx, const report::Query& query, int64_t now_ms,
     return 0;
   }
 
+  std::vector<CodedText> notices;
+  const auto add = [&builder](const LedgerRow& row) { builder.add(row); };
+  if (!query.tags.empty()) {  // which the ledger does not know
+    report::Query so_far = query;
+    so_far.period = covered;
+    if (const int rc = usage_of_jobs(ctx, so_far, 0, add, &notices); rc < 0) return rc;
+    *out = builder.finish(covered, now_ms);
+    out->notices.insert(out->notices.end(), notices.begin(), notices.end());
+    return 0;
+  }
+
   LedgerPage page;
   if (const int rc = read_ledger_period(ctx, query, now_ms, &page); rc < 0) return rc;
   covered = {page.since_ms, page.until_ms};
   now_ms = std::min(now_ms, page.now_ms);
   for (const LedgerRow& row : page.rows) builder.add(row);
 
-  std::vector<CodedText> notices;
   report::Query before = query;
   before.period = covered;
   before.period.until_ms = std::min(covered.until_ms, page.began_ms);
   if (before.period.since_ms < before.period.until_ms) {
     notices.push_back(code::kReportFromHistory(report::utc_text(before.period.until_ms)));
-    const auto add = [&builder](const LedgerRow& row) { builder.add(row); };
     const int rc = usage_of_jobs(ctx, before, page.began_ms, add, &notices);
     if (rc < 0) return rc;
   }

@@ -21,6 +21,12 @@ std::string cause_of(const Job& job) {
                               : "exit:" + std::to_string(job.exit_code);
 }
 
+bool has_cause(const Job& job, const Causes& causes) {
+  if (causes.empty()) return true;
+  const std::string cause = cause_of(job);
+  return causes.count(cause) != 0 || causes.count(cause.substr(0, cause.find(':'))) != 0;
+}
+
 std::vector<uint32_t> task_indices_of(const Job& record) {
   if (record.tasks == 1) return {record.array_index};
   const TaskIndices& all = record.indices;

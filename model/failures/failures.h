@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,11 @@ inline constexpr const char* kCauses[] = {"exit",      "signal",   "memory",    
 
 // The cause of a job that has ended without success; otherwise "".
 std::string cause_of(const Job& job);
+
+// Causes as cause_of() names them. "exit" and "signal" represent all exit codes and signals.
+using Causes = std::set<std::string>;
+// True for any job if `causes` is empty.
+bool has_cause(const Job& job, const Causes& causes);
 
 // The array indices of the tasks that a record represents. A listed record with many ranges of
 // indices has only the first ones.

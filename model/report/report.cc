@@ -8,6 +8,7 @@
 #include "model/accounting/budget.h"
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
+#include "model/tags/tags.h"
 
 namespace xce::report {
 namespace {
@@ -50,6 +51,10 @@ absl::StatusOr<Query> parse_query(const Options& options, int64_t now_ms) {
   for (const std::string& name : by) {
     if (name == "account" || name == "user" || name == "queue") continue;
     return coded_status(absl::StatusCode::kInvalidArgument, code::kInvalidReportGroup(name));
+  }
+  if (!options.tag.empty()) query.tags = split_tags(options.tag);
+  if (const CodedText why = check_tags(query.tags); !why.empty()) {
+    return coded_status(absl::StatusCode::kInvalidArgument, why);
   }
   query.by_account = absl::c_linear_search(by, "account");
   query.by_user = absl::c_linear_search(by, "user");

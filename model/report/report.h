@@ -22,13 +22,14 @@ inline constexpr char kGpuTypePrefix[] = "gres/gpu:";
 
 struct Options {  // as typed; lists have commas
   PeriodOptions period;
-  std::string by, account, user, queue;
+  std::string by, account, user, queue, tag;
 };
 
 struct Query {
   Period period;
   bool by_account = true, by_user = true, by_queue = false;
   std::vector<std::string> accounts, users, queues;  // empty: all
+  std::vector<std::string> tags;  // that a job must all have
 };
 
 // Errors are InvalidArgument, with a code.

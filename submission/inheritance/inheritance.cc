@@ -17,6 +17,8 @@
 #include "common/base/resource_limits.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/mistakes.h"
+#include "model/tags/tags.h"
+#include "model/text/given_variables.h"
 #include "model/text/variable_list.h"
 #include "model/tunnel/login.h"
 #include "submission/inheritance/default_variables.h"
@@ -38,6 +40,12 @@ uint16_t own_umask() {
   return static_cast<uint16_t>(mask);
 }
 
+// The jobs that a job submits get its tags from the controllers, and have their own --env.
+bool describes_submission(const char* entry) {
+  return absl::StartsWith(entry, absl::StrCat(kTagsVariable, "=")) ||
+         absl::StartsWith(entry, cli::kGivenVariables);
+}
+
 }  // namespace
 
 absl::StatusOr<Inheritance> own_inheritance() {
@@ -49,7 +57,8 @@ absl::StatusOr<Inheritance> own_inheritance() {
                         code::kCurrentDirectoryGone(error.message()));
   }
   for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry)
-    if (std::strchr(*entry, '=') != nullptr) own.environment.emplace_back(*entry);
+    if (std::strchr(*entry, '=') != nullptr && !describes_submission(*entry))
+      own.environment.emplace_back(*entry);
   // The worker does so too, but cannot tell a default from the same value in an option.
   drop_inherited_defaults(&own.environment);
   own.umask = own_umask();

@@ -22,10 +22,11 @@
 #include "model/codes/parts.h"
 #include "model/container/container_options.h"
 #include "model/fit/parts.h"
+#include "model/tags/tags.h"
+#include "model/text/given_variables.h"
 #include "model/text/gpu_fraction.h"
 #include "model/text/list_limits.h"
 #include "model/text/recovery_options.h"
-#include "model/text/variable_list.h"
 #include "model/text/when.h"
 #include "model/types/command.h"
 #include "model/types/host_choice.h"
@@ -309,6 +310,15 @@ absl::Status read_comment(const std::string& text, const Draft& job) {
   return absl::OkStatus();
 }
 
+absl::Status read_tags(const std::string& text, const Draft& job) {
+  std::vector<std::string> tags = job.spec->options->tags;
+  for (const std::string& tag : split_tags(text)) tags.push_back(tag);
+  put(job, &JobOptions::tags, std::move(tags));
+  add_default_tags({}, job.spec);
+  const CodedText why = check_tags(job.spec->options->tags);
+  return why.empty() ? absl::OkStatus() : absl::InvalidArgumentError(why.text());
+}
+
 Read after(DependencyKind kind) {
   return [kind](const std::string& text, const Draft& job) {
     if (text == "none") return absl::OkStatus();
@@ -528,6 +538,8 @@ const std::vector<SubmitOption>& option_table() {
        "idempotency key: repeating a submission with the same key creates no second job"},
       {"--comment", "TEXT", 0, read_comment, "a note to keep with the job",
        bit_of(JobChange::comment)},
+      {"--tag", "KEY=VALUE", kMany | kSum | kOwn, read_tags,
+       "a tag by which other commands select the job; the jobs that it submits inherit it"},
       {"--mail", "ADDRESS,...", kOwn, text(&JobOptions::mail),
        "send an email when the job, or the whole array, ends"},
       {"--webhook", "URL|NAME", kOwn, text(&JobOptions::webhook),
@@ -730,10 +742,10 @@ void Submission::set_default_name(const std::string& name) {
 absl::Status Submission::set_environment(const SubmitOptions& options,
                                          std::vector<std::string> inherited) {
   if (options.is_on("--export-none")) inherited.clear();
-  VariableList env(std::move(inherited));
+  std::vector<std::string> given;
   for (const std::string& text : options.texts("--env")) {
     if (text.find('=') != std::string::npos) {
-      env.put(text);
+      given.push_back(text);
       continue;
     }
     const char* value = std::getenv(text.c_str());
@@ -741,9 +753,9 @@ absl::Status Submission::set_environment(const SubmitOptions& options,
       return absl::InvalidArgumentError(
           absl::StrCat("--env ", text, ": the variable is not set; use ", text, "=VALUE"));
     }
-    env.put(text + "=" + value);
+    given.push_back(text + "=" + value);
   }
-  body_.env = std::move(env).take();
+  body_.env = with_given_variables(std::move(inherited), given);
   return absl::OkStatus();
 }
 

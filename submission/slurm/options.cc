@@ -25,6 +25,7 @@ constexpr Option::Value kNo = Option::kNo, kNeeded = Option::kNeeded, kMay = Opt
 constexpr Row kIdentityRows[] = {
     {kAll, {"account", 'A', kNeeded, kHonoured, "ACCOUNT", "account to charge"}},
     {kAll, {"comment", 0, kNeeded, kHonoured, "", "comment to store with the job"}},
+    {kAll, {"kv", 0, kNeeded, kHonoured, "", "JSON object whose values become the job's tags"}},
     {kAll, {"job-name", 'J', kNeeded, kHonoured, "JOB_NAME", "name of the job"}},
     {kAll, {"wckey", 0, kNeeded, kHarmless, "", "XCE does not record workload keys"}},
     {kAll,

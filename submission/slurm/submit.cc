@@ -32,6 +32,7 @@
 #include "submission/slurm/file_names.h"
 #include "submission/slurm/heterogeneous.h"
 #include "submission/slurm/inherited_cpus.h"
+#include "submission/slurm/kv_tags.h"
 #include "submission/slurm/racks.h"
 #include "submission/slurm/sizes.h"
 #include "submission/slurm/when.h"
@@ -266,6 +267,13 @@ bool read_chdir(const std::string& text, Draft& draft) {
   return true;
 }
 
+bool read_kv(const std::string& text, Draft& draft) {
+  absl::StatusOr<std::vector<std::string>> tags = tags_of_kv(text);
+  if (tags.ok()) draft.options.tags = *std::move(tags);
+  if (!tags.ok()) draft.exceeded_limit = absl::StrCat("; ", tags.status().message());
+  return tags.ok();
+}
+
 bool read_mail_type(const std::string& text, Draft& draft) {
   constexpr absl::string_view kTypes[] = {
       "NONE",          "BEGIN",          "END",        "FAIL",       "REQUEUE",
@@ -290,6 +298,7 @@ struct Reader {
 constexpr Reader kReaders[] = {
     {"account", text<&JobSpec::account>},
     {"comment", text<&JobSpec::comment>},
+    {"kv", read_kv},
     {"mail-type", read_mail_type},
     {"mail-user", text<&JobOptions::mail>},
     {"job-name", text<&JobSpec::name>},

@@ -31,10 +31,9 @@ constexpr std::array<UsageMeasure, 3> kUsageMeasures = {
 
 }  // namespace
 
-absl::StatusOr<int> show_usage_of_tasks(const Context& context, const JobRef& ref) {
-  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
-  ASSIGN_OR_RETURN(const auto named, resolve_all(*session, {ref}));
-  ASSIGN_OR_RETURN(const auto records, records_of(*session, named, JobFilter(), Causes()));
+absl::StatusOr<int> show_usage_of_tasks(const Context& context, Session& session,
+                                        const std::vector<Resolved>& named) {
+  ASSIGN_OR_RETURN(const auto records, records_of(session, named, JobFilter(), Causes()));
   uint64_t tasks = 0;
   std::vector<const Job*> measured;
   for (const Job& record : records) {

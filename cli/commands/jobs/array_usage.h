@@ -8,7 +8,8 @@
 namespace xce::cli {
 
 // Prints the minimum, the median and the maximum over the tasks that have a measurement.
-absl::StatusOr<int> show_usage_of_tasks(const Context& context, const JobRef& ref);
+absl::StatusOr<int> show_usage_of_tasks(const Context& context, Session& session,
+                                        const std::vector<Resolved>& named);
 
 }  // namespace xce::cli
 

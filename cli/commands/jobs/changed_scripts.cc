@@ -4,11 +4,8 @@
 #include <xce/config.h>
 
 #include <algorithm>
-#include <filesystem>
-#include <memory>
 #include <set>
 #include <string>
-#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -68,32 +65,24 @@ void warn_of_changed_scripts(Session& session, const std::vector<JobId>& jobs) {
   }
 }
 
-absl::StatusOr<NewScript> read_new_script(const std::string& path) {
+absl::StatusOr<std::string> read_new_script(const std::string& path) {
   absl::StatusOr<std::string> text = read_whole_file(path, XCE_MAX_SCRIPT_BYTES);
   if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
   const std::string notice = convert_script(path, &*text, XCE_MAX_SCRIPT_BYTES);
   if (!notice.empty()) complain(notice);
   RETURN_IF_ERROR(check_script(path, *text, XCE_MAX_SCRIPT_BYTES));
-  std::error_code ignored;  // the path only serves to notice later edits
-  return NewScript{std::filesystem::absolute(path, ignored).string(), *std::move(text)};
+  return text;
 }
 
-absl::Status replace_script(const NewScript& script, const std::string& job, JobSpec* spec) {
-  if (spec->body == nullptr || spec->body->script.empty() || spec->step != nullptr)
-    return absl::FailedPreconditionError(
-        absl::StrCat("job ", job, " has no script that you can replace; submit a new job instead"));
-  if (option_lines_of(script.text) != option_lines_of(spec->body->script))
-    complain(
-        absl::StrCat("the script's option lines have changed, but the copy keeps the options "
-                     "of job ",
-                     job, "; to apply them, use 'xce submit'"));
-  JobBody body = *spec->body;
-  body.script = script.text;
-  spec->body = std::make_shared<const JobBody>(std::move(body));
-  JobOptions options = spec->options;
-  options.command = script.path;
-  spec->options = std::move(options);
-  return absl::OkStatus();
+void warn_of_changed_options(Session& session, JobId job, const std::string& script) {
+  const absl::StatusOr<Job> old = read_job(session, job);
+  if (!old.ok() || old->spec.body == nullptr || old->spec.body->script.empty() ||
+      option_lines_of(script) == option_lines_of(old->spec.body->script)) {
+    return;
+  }
+  complain(absl::StrCat("the script's option lines have changed, but job ",
+                        old->array_id != 0 ? old->array_id : job,
+                        " keeps its options; to apply them, use 'xce submit'"));
 }
 
 }  // namespace xce::cli

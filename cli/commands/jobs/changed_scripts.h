@@ -13,16 +13,11 @@ namespace xce::cli {
 // Warns once for each file that differs from the copy that these requeued jobs will run.
 void warn_of_changed_scripts(Session& session, const std::vector<JobId>& jobs);
 
-struct NewScript {
-  std::string path;  // absolute
-  std::string text;
-};
 // Reads and checks it as `xce submit` does.
-absl::StatusOr<NewScript> read_new_script(const std::string& path);
+absl::StatusOr<std::string> read_new_script(const std::string& path);
 
-// Makes `spec`, a copy of the job with the ID `job`, run the script. The job keeps its options, so
-// this warns if the script's option lines have changed.
-absl::Status replace_script(const NewScript& script, const std::string& job, JobSpec* spec);
+// A job keeps its options when it gets a new script, so this warns if their option lines differ.
+void warn_of_changed_options(Session& session, JobId job, const std::string& script);
 
 }  // namespace xce::cli
 

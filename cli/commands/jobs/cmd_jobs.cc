@@ -1,6 +1,7 @@
 // xce jobs and xce job: what there is, and everything about one.
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,7 @@
 #include "cli/commands/jobs/job_gpu_usage.h"
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/job_table.h"
+#include "cli/commands/jobs/tagged_jobs.h"
 #include "cli/suggestions.h"
 #include "common/base/status_macros.h"
 #include "frontend/session/caller.h"
@@ -39,7 +41,7 @@ struct JobsOptions : JobSelection {
 // Such a filter is not limited to the last hour.
 bool searches(const JobFilter& filter) {
   return !filter.name_contains.empty() || filter.submitted_since_ms != 0 ||
-         filter.submitted_until_ms != 0;
+         filter.submitted_until_ms != 0 || !filter.tags.empty();
 }
 
 // Whether archived jobs may match. Compares the history with the list page by page, and stops at
@@ -67,7 +69,7 @@ absl::StatusOr<bool> may_match_archived(Session& session, JobFilter filter) {
 }
 
 void warn_of_archived_jobs(Session& session, const JobFilter& filter) {
-  if (may_match_archived(session, filter).value_or(true))
+  if (filter.tags.empty() && may_match_archived(session, filter).value_or(true))
     complain("archived jobs are not listed; use 'xce history' with the same filters to find them");
 }
 
@@ -93,7 +95,8 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
                             " shown; use --limit 0 to show all"));
     if (jobs.table.rows() == 0) warn_of_unknown_names(*session, filter);
     if (jobs.table.rows() == 0 && searches(filter))
-      complain("no job matches; to search archived jobs too, use 'xce history'");
+      complain(filter.tags.empty() ? "no job matches; to search archived jobs too, use 'xce history'"
+                                   : "no job matches");
     else if (!usual && !jobs.more)
       warn_of_archived_jobs(*session, filter);
     return kOk;
@@ -234,6 +237,7 @@ std::string location_words(const Allocation& allocs) {
 void add_request(const JobSpec& spec, Sheet* sheet) {
   const JobOptions& options = spec.options;
   sheet->line("Asks for", printable(request_words(spec)));
+  sheet->line("Tags", printable(absl::StrJoin(options.tags, ", ")));
   sheet->line("Features", printable(options.features));
   sheet->line("On", printable(options.wanted_hosts));
   sheet->line("Not on", printable(options.refused_hosts));
@@ -463,14 +467,22 @@ absl::StatusOr<int> show_array(const Context& context, Session& session, const J
 }
 
 struct ShownJob {
-  JobRef ref;
+  std::optional<JobRef> ref;
+  std::vector<std::string> tags;
   bool usage = false;
 };
 
 absl::StatusOr<int> run_job(const Context& context, const ShownJob& shown) {
-  const JobRef& ref = shown.ref;
-  if (shown.usage) return show_usage_of_tasks(context, ref);
+  if (shown.ref.has_value() == !shown.tags.empty())
+    return absl::InvalidArgumentError("specify one job ID, or --usage with --tag");
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  if (shown.usage) {
+    ASSIGN_OR_RETURN(const auto named,
+                     shown.ref ? resolve_all(*session, {*shown.ref})
+                               : resolve_tags(*session, context.connection, shown.tags));
+    return show_usage_of_tasks(context, *session, named);
+  }
+  const JobRef& ref = *shown.ref;
   uint64_t id = ref.id;
   if (ref.indices.has_value()) {
     ASSIGN_OR_RETURN(const auto task, resolve_one(*session, ref));
@@ -519,10 +531,11 @@ void register_jobs(Registry* registry) {
       "  xce job 17       a job, or the summary of an array\n"
       "  xce job 20[3]    a task of an array",
       run_job);
-  add_parsed(job.app, "ID", &shown.ref, parse_job_ref, "a job, an array, or a task (17[3])", "")
-      ->required();
-  job.app->add_flag("--usage", shown.usage,
-                    "show the peak memory, run time and CPU time over the tasks of an array");
+  add_parsed(job.app, "ID", &shown.ref, parse_job_ref, "a job, an array, or a task (17[3])", "");
+  CLI::Option* const usage =
+      job.app->add_flag("--usage", shown.usage,
+                        "show the peak memory, run time and CPU time over the tasks of an array");
+  add_tag_option(job.app, &shown.tags, "with --usage: over your jobs with this tag")->needs(usage);
 }
 
 }  // namespace xce::cli

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "cli/commands/jobs/tagged_jobs.h"
 #include "frontend/session/caller.h"
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
@@ -38,6 +39,7 @@ void add_filter(CLI::App* command, JobFilter* filter, const SelectionHelp& help)
              "only jobs whose name contains this text, in any case", "TEXT");
   add_parsed(command, "-A,--account", &filter->account, parse_text,
              "only jobs charged to this account", "NAME");
+  add_tag_option(command, &filter->tags, "only jobs with this tag, also archived ones");
   add_parsed(command, "--submitted-since", &filter->submitted_since_ms, parse_past_time,
              "only jobs submitted since this time, such as 2h (ago), today or 2026-11-30", "WHEN");
   add_parsed(command, "--submitted-until", &filter->submitted_until_ms, parse_past_time,
@@ -91,21 +93,24 @@ absl::Status JobList::add(Session& session, const JobFilter& filter,
       if (!has_cause(job, selection.causes)) return true;
       if (selection.recurring && job.spec.options->calendar.empty()) return true;
       const bool shown = history ? shown_.count(job.id) != 0 : !shown_.insert(job.id).second;
-      return shown || add(job);
+      return shown || add(session, job);
     };
     RETURN_IF_ERROR(history ? session.ended_jobs(one, each) : session.all_jobs(one, each));
   }
   return absl::OkStatus();
 }
 
-bool JobList::add(const Job& job) {
+bool JobList::add(Session& session, const Job& job) {
   if (limit_ != 0 && rows_ == limit_) {
     more_ = true;
     return false;
   }
   const bool first = rows_++ == 0;
   if (!json_) {
-    table_.add_row(row_(job));
+    Job shown = job;
+    if (const std::string sample = samples_.of(session, job); !sample.empty())
+      shown.spec.name = absl::StrCat(sample, " (", job.spec.name, ")");
+    table_.add_row(row_(shown));
     return true;
   }
   buffer_ += first ? "{\"jobs\":[" : ",";

@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "cli/commands.h"
 #include "cli/commands/jobs/job_selection.h"
+#include "cli/commands/jobs/sample_names.h"
 
 namespace xce::cli {
 
@@ -51,7 +52,7 @@ class JobList {
   absl::StatusOr<int> finish();
 
  private:
-  bool add(const Job& job);  // false: the limit is reached
+  bool add(Session& session, const Job& job);  // false: the limit is reached
 
   const bool json_;
   const uint64_t limit_;
@@ -60,6 +61,7 @@ class JobList {
   std::string buffer_;  // of JSON, not printed yet: a million jobs need no memory here
   uint64_t rows_ = 0;
   std::set<JobId> shown_;  // but of the history: a job may end between two filters
+  SampleNames samples_;
   bool more_ = false;
   absl::Status missing_;  // names the first ID that is of no job
 };

@@ -50,12 +50,6 @@ void add_cause_option(CLI::App* command, Causes* causes) {
              "CAUSE,...");
 }
 
-bool has_cause(const Job& job, const Causes& causes) {
-  if (causes.empty()) return true;
-  const std::string cause = cause_of(job);
-  return causes.count(cause) != 0 || causes.count(cause.substr(0, cause.find(':'))) != 0;
-}
-
 absl::StatusOr<std::vector<Job>> records_of(Session& session, const std::vector<Resolved>& named,
                                             const JobFilter& filter, const Causes& causes) {
   JobFilter ascending = filter;

@@ -3,26 +3,21 @@
 #define XCE_CLI_COMMANDS_JOBS_JOB_SELECTION_H_
 
 #include <CLI/CLI.hpp>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
 #include "frontend/text/labels.h"
+#include "model/failures/failures.h"
 
 namespace xce::cli {
 
 inline constexpr uint32_t kUnsuccessfulStates =
     kEndedStates & ~(1U << static_cast<int>(JobState::kCompleted));
 
-// Causes as cause_of() names them. "exit" and "signal" represent all exit codes and signals.
-using Causes = std::set<std::string>;
-
 // Adds --cause. `causes` outlives the command.
 void add_cause_option(CLI::App* command, Causes* causes);
-// True for any job if `causes` is empty.
-bool has_cause(const Job& job, const Causes& causes);
 
 // The records of the named jobs and arrays that match, including archived ones.
 absl::StatusOr<std::vector<Job>> records_of(Session& session, const std::vector<Resolved>& named,

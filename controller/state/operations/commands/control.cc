@@ -856,14 +856,14 @@ Result preview_control(ApplyContext& context, const Command& command, const JobC
   Result result = controls::apply_settled(context, command, control, &effects);
   context.tables.work = work;
   *preview = std::move(effects).finish();
-  return preview->effects.empty() ? result : Result();
+  return preview->effects.empty() && !control.ids.empty() ? result : Result();
 }
 
 Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control) {
   if (control.precondition != 0 && !command.filter_rejected) {
     ChangePreview preview;
     const Result tried = preview_control(context, command, control, &preview);
-    if (tried.status != 0 && !control.ids.empty()) return tried;
+    if (tried.status != 0) return tried;
     if (preview.digest != control.precondition) return refuse(code::kPreconditionFailed());
     if (control.ids.empty()) return {};  // as the dry run has said
   }

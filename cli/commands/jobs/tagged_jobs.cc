@@ -1,0 +1,49 @@
+#include "cli/commands/jobs/tagged_jobs.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/commands/jobs/job_list.h"
+#include "common/base/status_macros.h"
+#include "model/tags/tags.h"
+#include "model/text/words.h"
+
+namespace xce::cli {
+
+CLI::Option* add_tag_option(CLI::App* command, std::vector<std::string>* tags,
+                            const std::string& help) {
+  const auto read = [tags](const std::vector<std::string>& lists) {
+    for (const std::string& list : lists) {
+      for (const std::string& tag : split_tags(list)) tags->push_back(tag);
+    }
+    if (const CodedText why = check_tags(*tags); !why.empty()) {
+      throw CLI::ValidationError("--tag", printable(why.text()));
+    }
+  };
+  return command->add_option_function<std::vector<std::string>>("--tag", read, help)
+      ->type_name("KEY[=VALUE]")
+      ->expected(1)
+      ->allow_extra_args(false)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+}
+
+absl::StatusOr<std::vector<Resolved>> resolve_tags(Session& session, const Connection& connection,
+                                                   const std::vector<std::string>& tags) {
+  JobFilter filter;
+  filter.tags = tags;
+  filter.user = kCaller;
+  std::vector<Resolved> found;
+  RETURN_IF_ERROR(session.follow_all_jobs(for_caller(filter, connection), 0, [&](const Job& job) {
+    const JobId id = job.array_id != 0 ? job.array_id : job.id;
+    if (found.empty() || found.back().id != id) {
+      found.push_back({absl::StrCat(id), id, job.array_id != 0, job.state, job.array_id});
+    }
+    return true;
+  }));
+  if (!found.empty()) return found;
+  return absl::NotFoundError(
+      absl::StrCat("none of your jobs has the tag ", printable(absl::StrJoin(tags, " and "))));
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,25 @@
+// Selects the caller's jobs by their tags, for commands that otherwise take IDs. Main thread.
+#ifndef XCE_CLI_COMMANDS_JOBS_TAGGED_JOBS_H_
+#define XCE_CLI_COMMANDS_JOBS_TAGGED_JOBS_H_
+
+#include <CLI/CLI.hpp>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "frontend/session/session.h"
+
+namespace xce::cli {
+
+// Adds --tag, which may be repeated. `tags` outlives the command.
+CLI::Option* add_tag_option(CLI::App* command, std::vector<std::string>* tags,
+                            const std::string& help);
+
+// The caller's jobs and whole arrays that have all these tags, archived or not, oldest first.
+// NotFound if there is none.
+absl::StatusOr<std::vector<Resolved>> resolve_tags(Session& session, const Connection& connection,
+                                                   const std::vector<std::string>& tags);
+
+}  // namespace xce::cli
+
+#endif  // XCE_CLI_COMMANDS_JOBS_TAGGED_JOBS_H_

@@ -1,0 +1,88 @@
+// Finds the jobs that a requeue repeats as a unit: the selected ones and all that depend on them,
+// but none whose dependencies could not be met. See docs/internals/requeues.md. PURE.
+#ifndef XCE_MODEL_REQUEUE_UNIT_H_
+#define XCE_MODEL_REQUEUE_UNIT_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "model/types/command.h"
+
+namespace xce::requeue {
+
+// Returns the records that match, archived or not, with all their indices.
+using ReadJobs = std::function<absl::StatusOr<std::vector<Job>>(const JobFilter&)>;
+
+struct Unit {
+  std::vector<JobId> selected;
+  // The dependents that run again, and one task of each record that already waits for the unit.
+  std::vector<JobId> downstream;
+  std::vector<JobEffect> left_out;
+  uint64_t finished = 0;             // how many jobs of the unit have ended
+  uint64_t without_environment = 0;  // and how many have lost their environment in the history
+};
+
+class UnitFinder {
+ public:
+  // `dependents`: the records among which to look for downstream jobs.
+  UnitFinder(const std::vector<Job>& selected, const std::vector<Job>& dependents, ReadJobs read);
+
+  // Leaves out jobs that the controllers would refuse.
+  void exclude(const JobEffect& refusal);
+  absl::StatusOr<Unit> find();
+
+ private:
+  struct Task {
+    const Job* record;
+    uint32_t index;
+  };
+  struct Array {
+    std::map<uint32_t, JobId> tasks;  // by index
+    std::vector<JobId> unsuccessful;
+    bool is_alive = false;
+  };
+  // What one dependency of one task refers to: a job, or all tasks of an array, or nothing known.
+  struct Input {
+    JobId job = 0;
+    JobId array = 0;
+  };
+
+  void learn(const std::vector<Job>& records, std::vector<JobId>* ids);
+  absl::Status read_inputs(const Job& record);
+  Input input_of(const Dependency& dependency, const Task& task) const;
+  void include(JobId id);
+  bool may_follow_unit(const Job& record) const;
+  bool follows_unit(const Task& task) const;
+  absl::Status add_downstream();
+  // Why the dependency could never be met; empty if it can.
+  CodedText obstacle(const Dependency& dependency, JobId id) const;
+  JobId failure_outside_unit(JobId array) const;
+  // Returns whether it has found one.
+  bool leave_out_hopeless();
+  void leave_out(JobId id, Effect effect, CodedText why);
+  std::string label_of(JobId id) const;
+
+  const ReadJobs read_;
+  std::map<JobId, Job> records_;  // by first ID
+  std::map<JobId, Task> tasks_;
+  std::map<JobId, JobId> first_tasks_;  // by array
+  std::map<JobId, Array> arrays_;       // those that have been read whole
+  std::set<const Job*> with_inputs_;    // whose inputs have been read
+  std::set<JobId> selected_, excluded_;
+  std::vector<JobId> dependents_;
+  std::vector<JobEffect> left_out_;
+
+  // Of the current search:
+  std::set<JobId> unit_, unit_arrays_;
+  std::map<const Job*, JobId> waiting_;
+  mutable std::map<JobId, JobId> failures_;  // failure_outside_unit(), by array
+};
+
+}  // namespace xce::requeue
+
+#endif  // XCE_MODEL_REQUEUE_UNIT_H_
