@@ -55,6 +55,7 @@ std::string comment_line(Queue queue, bool job_requeue) {
     line += saved_setting("Requeue", "DEFAULT");
   else if (queue.requeue != job_requeue)
     line += saved_setting("Requeue", saved_flag(queue.requeue));
+  if (queue.all_memory) line += saved_setting("AllMemory", saved_flag(true));
   if (queue.soft_memory) line += saved_setting("SoftMemory", saved_flag(true));
   if (queue.ignore_memory) line += saved_setting("IgnoreMemory", saved_flag(true));
   if (queue.kill_on_bad_exit) line += saved_setting("KillOnBadExit", saved_flag(true));
@@ -87,6 +88,7 @@ std::string partition_line(const Queue& queue) {
       " PriorityTier=", queue.priority, " RootOnly=", saved_flag(is_root_only(queue)),
       saved_setting("OverSubscribe", queue.exclusive ? "EXCLUSIVE" : ""),
       " PreemptMode=", queue.preemptible ? "REQUEUE" : "OFF", " State=", state,
+      saved_setting("DefMemPerNode", saved_count(queue.default_memory_mb)),
       saved_setting("DefMemPerCPU", saved_count(queue.default_memory_per_cpu_mb)),
       saved_setting("MaxMemPerCPU", saved_count(queue.max_memory_per_cpu_mb)),
       saved_setting("TRESBillingWeights", queue.billing_weights), "\n");

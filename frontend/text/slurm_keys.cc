@@ -36,8 +36,8 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"", "RelayIODefaultEnabled RelayIOParameters RelayIOPlugin", kNoEquivalent,
      "a job's output goes only to its files", "NO"},
     {"",
-     "DefMemPerCPU JobRequeue KillOnBadExit KillWait Licenses MaxMemPerCPU NodeName NodeSet "
-     "PartitionName "
+     "DefMemPerCPU DefMemPerNode JobRequeue KillOnBadExit KillWait Licenses MaxMemPerCPU NodeName "
+     "NodeSet PartitionName "
      "PreemptExemptTime PreemptMode PreemptType PriorityDecayHalfLife PriorityFavorSmall "
      "PriorityMaxAge PriorityType PriorityWeightAge PriorityWeightAssoc PriorityWeightFairshare "
      "PriorityWeightJobSize PriorityWeightPartition PriorityWeightQOS PriorityWeightTRES "
@@ -89,7 +89,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"", "CpuFreqDef CpuFreqGovernors GpuFreqDef PowerParameters PowerPlugin", kNoEquivalent,
      "XCE does not change frequencies or cap power"},
     {"", "DefCpuPerGPU JobDefaults", kNoEquivalent, kFilterDefault, "0"},
-    {"", "DefMemPerGPU DefMemPerNode", kNoEquivalent, "use DefMemPerCPU", "0 UNLIMITED"},
+    {"", "DefMemPerGPU", kNoEquivalent, "use DefMemPerCPU", "0 UNLIMITED"},
     {"", "EnforcePartLimits", kNoEquivalent, "a job is refused if none of its queues allows it",
      "ANY YES"},
     {"", "EpilogSlurmctld PrologSlurmctld", kNoEquivalent, kEventStream},
@@ -352,7 +352,8 @@ constexpr SlurmKeys kSlurmKeys[] = {
     // ---- Partitions. take_setting() converts them, or refuses a restriction that XCE lacks.
     {"PartitionName",
      "AllocNodes AllowAccounts AllowGroups AllowQos Default DefaultTime DefMemPerCPU DenyAccounts "
-     "DenyQos GraceTime MaxCPUsPerNode MaxCPUsPerSocket MaxMemPerCPU MaxMemPerNode MaxNodes "
+     "DefMemPerNode DenyQos GraceTime MaxCPUsPerNode MaxCPUsPerSocket MaxMemPerCPU MaxMemPerNode "
+     "MaxNodes "
      "MaxTime MinNodes Nodes PreemptMode Priority PriorityJobFactor PriorityTier QOS ReqResv "
      "RootOnly State TRESBillingWeights",
      kConverted},
@@ -360,8 +361,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
      "XCE has no alternate queues; a closed queue refuses new jobs"},
     {"PartitionName", "CpuBind", kNoEquivalent, "use srun --cpu-bind"},
     {"PartitionName", "DefCpuPerGPU DefSegmentSize", kNoEquivalent, kFilterDefault},
-    {"PartitionName", "DefMemPerGPU DefMemPerNode", kNoEquivalent, "use DefMemPerCPU",
-     "0 UNLIMITED"},
+    {"PartitionName", "DefMemPerGPU", kNoEquivalent, "use DefMemPerCPU", "0 UNLIMITED"},
     {"PartitionName", "DisableRootJobs", kNoEquivalent,
      "each worker decides whether root may run jobs; see xcecd --allow-root-jobs"},
     {"PartitionName", "Exclusive ExclusiveUser", kNoEquivalent,

@@ -133,6 +133,15 @@ absl::Status read_hosts(Text value, QueueSettings* to) {
   return HostNames::parse(to->queue.hosts).status();
 }
 
+// In Slurm, an amount per node replaces the one per CPU.
+absl::Status read_memory_per_host(Text value, QueueSettings* to) {
+  RETURN_IF_ERROR(read_count(value, &to->queue.default_memory_mb));
+  if (to->queue.default_memory_mb == 0) return absl::OkStatus();
+  to->queue.default_memory_per_cpu_mb = 0;
+  to->mask |= bit_of(QueueChange::default_memory_per_cpu_mb);
+  return absl::OkStatus();
+}
+
 absl::Status read_state(Text value, QueueSettings* to) {
   constexpr struct {
     const char* state;
@@ -203,6 +212,7 @@ absl::Status read_oversubscription(Text value, QueueSettings* to) {
 }
 
 constexpr Key<QueueSettings> kPartition[] = {
+    {"DefMemPerNode", read_memory_per_host},
     {"AllowAccounts", read_allowed_accounts},
     {"AllowGroups", read_groups},
     {"GraceTime",

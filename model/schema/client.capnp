@@ -1346,6 +1346,10 @@ struct Queue $model $outOfLine {
       $description("whether jobs may use more memory than is reserved for them");
   ignoreMemory @41 :Bool $since("0.8") $anyDaemon
       $description("whether the memory of jobs is neither reserved nor limited");
+  defaultMemoryMb @42 :UInt32 $since("0.8") $anyDaemon $json("none")
+      $description("default memory per host, in MiB, unless there is a default per CPU");
+  allMemory @43 :Bool $since("0.8") $anyDaemon
+      $description("whether a job gets all memory of its hosts if neither it nor the queue names an amount");
 }
 
 struct User $model {

@@ -106,7 +106,9 @@ struct Join {
   F(max_memory_per_cpu_mb)     \
   F(exclusive)                 \
   F(soft_memory)               \
-  F(ignore_memory)
+  F(ignore_memory)             \
+  F(default_memory_mb)         \
+  F(all_memory)
 #define XCE_RESERVATION_CHANGES(F) \
   F(hosts)                         \
   F(cpus)                          \

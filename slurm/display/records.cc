@@ -258,9 +258,10 @@ std::string queue_value(const HostRow& row, std::string_view name) {
   if (name == "MaxNodes") return queue.max_nodes == 0 ? "UNLIMITED" : absl::StrCat(queue.max_nodes);
   if (name == "MemoryKey")
     return queue.default_memory_per_cpu_mb == 0 ? "DefMemPerNode" : "DefMemPerCPU";
-  if (name == "DefaultMemory")
-    return queue.default_memory_per_cpu_mb == 0 ? "UNLIMITED"
-                                                : absl::StrCat(queue.default_memory_per_cpu_mb);
+  if (name == "DefaultMemory") {
+    if (queue.default_memory_per_cpu_mb != 0) return absl::StrCat(queue.default_memory_per_cpu_mb);
+    return queue.default_memory_mb == 0 ? "UNLIMITED" : absl::StrCat(queue.default_memory_mb);
+  }
   if (name == "MaxMemory")
     return queue.max_memory_per_cpu_mb == 0
                ? "MaxMemPerNode=UNLIMITED"

@@ -201,7 +201,8 @@ const Table<HostRow>& partition_table() {
           {"defaults/partition_memory_per_cpu",
            AS_OPTIONAL(unset_if_zero(row.queue->default_memory_per_cpu_mb))},
           {"defaults/partition_memory_per_node",
-           AS_OPTIONAL(only_if(row.queue->default_memory_per_cpu_mb == 0, 0))},
+           AS_OPTIONAL(
+               only_if(row.queue->default_memory_per_cpu_mb == 0, row.queue->default_memory_mb))},
           {"maximums/time", AS_OPTIONAL(infinite_if_zero(minutes_of(row.queue->max_time_s)))},
           {"maximums/nodes", AS_OPTIONAL(infinite_if_zero(row.queue->max_nodes))},
           {"grace_time", AS_INTEGER(row.queue->preempt_notice_s)},

@@ -135,6 +135,11 @@ std::string sheet_of(const Queue& queue) {
     per_cpu += (per_cpu.empty() ? "" : ", ") + exact_memory_words(queue.max_memory_per_cpu_mb) +
                " at most";
   if (!per_cpu.empty()) sheet.line("Memory per CPU", per_cpu);
+  if (queue.default_memory_per_cpu_mb == 0 && (queue.default_memory_mb != 0 || queue.all_memory))
+    sheet.line(
+        "Memory per host",
+        (queue.default_memory_mb != 0 ? exact_memory_words(queue.default_memory_mb) : "all") +
+            " by default");
   if (queue.ignore_memory || queue.soft_memory)
     sheet.line("Memory", queue.ignore_memory ? "neither reserved nor limited" : "not limited");
   sheet.line("Preemptible", queue.preemptible ? "yes, by queues of higher priority" : "no");

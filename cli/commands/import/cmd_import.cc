@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
+#include "cli/commands/import/acceptance.h"
 #include "cli/commands/import/installed_slurm.h"
 #include "cli/commands/import/slurm_import.h"
 #include "cli/commands/topology/full_names.h"
@@ -29,6 +30,7 @@ constexpr size_t kMaxConfigBytes = size_t{64} << 20;
 struct ImportOptions {
   SlurmImport::Files files;
   std::string worker_settings, slurm_release;
+  std::vector<std::string> accepted;
   bool apply = false, accept_wider = false;
 };
 
@@ -69,7 +71,8 @@ void show(const Context& context, const SlurmImport& import) {
       if (has_row(row)) table.add_row({row.where, row.slurm, row.xce});
     if (table.rows() != 0) print(table.render(terminal_width(), use_colour()) + "\n");
   };
-  print_table("CAN END OR REFUSE JOBS", [](const ImportReport::Row& row) { return row.harmful; });
+  print_table("CAN END, REFUSE OR CHANGE JOBS",
+              [](const ImportReport::Row& row) { return row.harmful; });
   for (const auto& part : kParts)
     print_table(part.title, [&part](const ImportReport::Row& row) {
       return !row.harmful && row.fate == part.fate;
@@ -230,6 +233,7 @@ absl::StatusOr<int> run_import(const Context& context, const ImportOptions& opti
     complain(
         "some queues, accounts or QOS will refuse all jobs, because XCE cannot enforce their "
         "restrictions; to drop those restrictions instead, use --accept-wider");
+  if (options.apply) RETURN_IF_ERROR(check_accepted(import.report(), options.accepted));
   if (!options.worker_settings.empty())
     RETURN_IF_ERROR(write_worker_settings(options.worker_settings, import.workers()));
   if (options.apply) return apply(context, import);
@@ -266,6 +270,11 @@ void register_import(Registry* registry) {
                   "release for the Slurm commands to imitate, such as 24.11 (default: that of the "
                   "Slurm on this machine)")
       ->type_name("RELEASE");
+  app->add_option("--accept", options.accepted,
+                  "import although these settings, from the first table, change what jobs get")
+      ->type_name("KEY,...")
+      ->delimiter(',')
+      ->allow_extra_args(false);
   app->add_flag("--accept-wider", options.accept_wider,
                 "drop restrictions that XCE cannot enforce (by default, the affected queue, "
                 "account or QOS refuses all jobs)");

@@ -19,10 +19,11 @@ inline std::string text_of(const Setting& setting) {
   return setting.value.empty() ? setting.key : setting.key + "=" + setting.value;
 }
 
-// Whether a job can be killed earlier, or get less, if this setting is not converted.
+// Whether a job can be killed earlier, or get something else, if this setting is not converted.
 inline bool protects_jobs(const Setting& setting) {
-  constexpr const char* kKeys[] = {"DefCpuPerGPU",  "DefMemPerGPU",        "DefMemPerNode",
-                                   "OverTimeLimit", "PrologEpilogTimeout", "ResvOverRun"};
+  constexpr const char* kKeys[] = {
+      "DefCpuPerGPU",        "DefMemPerGPU", "ExclusiveUser", "OverSubscribe", "OverTimeLimit",
+      "PrologEpilogTimeout", "PreemptMode",  "ResvOverRun",   "Shared",        "TaskProlog"};
   return std::any_of(std::begin(kKeys), std::end(kKeys),
                      [&setting](const char* key) { return same_word(setting.key, key); });
 }
@@ -39,7 +40,7 @@ struct ImportReport {
     std::string where;     // "slurm.conf:12"
     std::string slurm;     // "PartitionName=normal MaxTime=60"
     std::string xce;       // "queue normal", or what to do
-    bool harmful = false;  // the difference can end or refuse jobs; these rows come first
+    bool harmful = false;  // jobs can end, be refused or get something else; these come first
   };
 
   void add(Fate fate, const std::string& slurm, std::string xce) {
@@ -51,12 +52,6 @@ struct ImportReport {
         std::find_if(rows.begin(), rows.end(), [](const Row& row) { return !row.harmful; });
     rows.back().harmful = true;
     std::rotate(first_other, rows.end() - 1, rows.end());
-  }
-
-  // For a harmful difference that no line of the files shows. It is repeated as a warning.
-  void add_harmful(Fate fate, const std::string& slurm, const std::string& xce) {
-    rows.insert(rows.begin(), {fate, where, slurm, xce, /*harmful=*/true});
-    warnings.push_back(xce);
   }
 
   // Reports a setting of `holder` ("queue short") that could not be applied. Returns true if the

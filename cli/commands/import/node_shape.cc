@@ -58,6 +58,15 @@ bool is_valid_shape(Pool shape) {
 
 }  // namespace
 
+bool counts_threads_as_cpus(const std::vector<Setting>& settings) {
+  const auto number = [&settings](const char* key, int64_t otherwise) {
+    return node_number(settings, key, otherwise).value_or(otherwise);
+  };
+  const int64_t sockets = number("Sockets", number("Boards", 1) * number("SocketsPerBoard", 1));
+  const int64_t cores = sockets * number("CoresPerSocket", 1);
+  return number("ThreadsPerCore", 1) > 1 && number("CPUs", number("Procs", 0)) != cores;
+}
+
 absl::StatusOr<Pool> node_shape(const std::vector<Setting>& settings, ImportReport* report) {
   Pool shape;
   ASSIGN_OR_RETURN(shape.cpus, node_cpus(settings));

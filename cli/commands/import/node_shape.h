@@ -14,6 +14,9 @@ namespace xce::cli {
 // that a pool cannot have, and leaves them out. InvalidArgument: a number is malformed.
 absl::StatusOr<Pool> node_shape(const std::vector<Setting>& settings, ImportReport* report);
 
+// Whether each core of the node is several CPUs.
+bool counts_threads_as_cpus(const std::vector<Setting>& settings);
+
 }  // namespace xce::cli
 
 #endif  // XCE_CLI_COMMANDS_IMPORT_NODE_SHAPE_H_

@@ -11,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "cli/commands/import/node_shape.h"
 #include "cli/commands/import/partition_settings.h"
 #include "cli/commands/import/slurm_defaults.h"
 #include "cli/commands/import/slurm_syntax.h"
@@ -116,7 +117,7 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
     report_.where = partition.where;
     take_partition(partition.own, partition.defaults);
   }
-  if (has_slurm_partitions()) report_default_memory();
+  report_whole_cores();
   power_.finish([this](const std::string& list) { return without_node_sets(list); });
   report_.where = files.conf;
   report_bad_names(changes({}, {}), &report_);
@@ -159,21 +160,18 @@ void SlurmImport::take_memory_enforcement(const ReadFile& read_file) {
                      "queues do not limit the memory of jobs"));
 }
 
-// Slurm gives such a job all memory of its hosts.
-void SlurmImport::report_default_memory() {
-  std::vector<std::string> names;
-  for (const auto& [name, settings] : queues_) {
-    const Queue& queue = settings.queue;
-    if (queue.default_memory_per_cpu_mb == 0 && !queue.soft_memory && !queue.ignore_memory)
-      names.push_back(name);
-  }
-  if (names.empty()) return;
-  report_.where = kByDefault;
-  report_.add_harmful(
-      kByHand, "no DefMemPerCPU",
-      absl::StrCat("in ", absl::StrJoin(names, ", "),
-                   ", a job without --mem is limited to its CPUs' share of the host's memory; to "
-                   "allow more, run: xce queue modify QUEUE --memory-per-cpu SIZE"));
+// Without hardware threads, a core is one CPU, and nothing differs.
+void SlurmImport::report_whole_cores() {
+  const std::string unit = value_of(globals_, "SelectTypeParameters");
+  const std::string lower = absl::AsciiStrToLower(unit);
+  if (!has_threads_ ||
+      (!absl::StrContains(lower, "cr_core") && !absl::StrContains(lower, "cr_socket")))
+    return;
+  report_.where = "NodeName";
+  report_.add(kMissing, "SelectTypeParameters=" + unit,
+              "XCE allocates single hardware threads, so more small jobs share a host; jobs get "
+              "whole cores with --hint=nomultithread");
+  report_.mark_last_as_harmful();
 }
 
 absl::Status SlurmImport::read_conf(const std::string& path, const ReadFile& read_file, int depth,
@@ -333,8 +331,10 @@ void SlurmImport::apply_cluster_rules(const Settings& settings, QueueSettings* q
   }
   made.ignore_memory = !schedules_memory(globals_, settings);
   made.soft_memory = !made.ignore_memory && !enforces_memory_;
+  made.all_memory = !made.ignore_memory;  // Slurm's default, unless the queue has an amount
   if (names_memory_rules_)
-    queue->mask |= bit_of(QueueChange::soft_memory) | bit_of(QueueChange::ignore_memory);
+    queue->mask |= bit_of(QueueChange::soft_memory) | bit_of(QueueChange::ignore_memory) |
+                   bit_of(QueueChange::all_memory);
   const std::string sharing = value_of(settings, "OverSubscribe") + value_of(settings, "Shared");
   if (same_word(value_of(globals_, "SelectType"), kWholeHosts) &&
       !absl::StartsWithIgnoreCase(sharing, "FORCE")) {
@@ -381,6 +381,7 @@ void SlurmImport::take_nodes(Settings settings) {
   settings.insert(settings.begin(), node_defaults_.begin(), node_defaults_.end());
   for (Setting& setting : settings)  // the last one counts, however it is spelled
     if (same_word(setting.key, "Features")) setting.key = "Feature";
+  has_threads_ = has_threads_ || counts_threads_as_cpus(settings);
   power_.take_nodes(name, settings);
   take_weight(name, value_of(settings, "Weight"));
   const std::string features = value_of(settings, "Feature");

@@ -83,7 +83,7 @@ class SlurmImport {
   bool has_slurm_partitions() const;
   void take_omitted_settings();
   void take_memory_enforcement(const ReadFile& read_file);
-  void report_default_memory();
+  void report_whole_cores();
   // Applies the settings of the cluster that a partition cannot override.
   void apply_cluster_rules(const Settings& settings, QueueSettings* queue);
   bool take_several_programs(const Setting& setting);
@@ -116,6 +116,7 @@ class SlurmImport {
   bool requeue_ = false;
   bool names_select_type_ = false, names_memory_rules_ = false;
   bool enforces_memory_ = false;
+  bool has_threads_ = false;                              // a node has several CPUs per core
   bool names_requeue_ = false, names_kill_wait_ = false;  // the file does, and not only a default
   uint32_t kill_wait_s_ = 0;
   std::set<std::string> site_programs_;  // "prolog" and "epilog", once they have appeared

@@ -6,6 +6,7 @@
 #include <set>
 #include <variant>
 
+#include "cli/commands/import/acceptance.h"
 #include "frontend/text/saved_queue.h"
 
 namespace xce::cli {
@@ -228,13 +229,26 @@ TEST(SlurmImport, QueuesScheduleAndEnforceMemoryAsSlurmDid) {
   EXPECT_EQ(rules_of("PartitionName=a SelectTypeParameters=CR_Socket"), "ignored");
 }
 
-TEST(SlurmImport, NamesNewMemoryLimitsFirst) {
+TEST(SlurmImport, ADifferenceForJobsMustBeAcceptedByName) {
+  const auto verdict = [](const std::string& conf, const std::vector<std::string>& accepted) {
+    SlurmImport import;
+    EXPECT_TRUE(read(&import, {{"slurm.conf", conf}}).ok());
+    return std::string(check_accepted(import.report(), accepted).message());
+  };
+  EXPECT_EQ(verdict("NodeName=n CPUs=4\nPartitionName=a DefMemPerNode=9", {}), "");
   const std::string conf =
-      "TaskPlugin=task/cgroup\nPartitionName=a\nPartitionName=b DefMemPerCPU=9";
+      "NodeName=n CPUs=4 ThreadsPerCore=2\nPartitionName=a OverSubscribe=FORCE";
+  EXPECT_NE(verdict(conf, {"oversubscribe"}).find("--accept OverSubscribe,SelectTypeParameters"),
+            std::string::npos);
+  EXPECT_EQ(verdict(conf, {"oversubscribe", "SelectTypeParameters"}), "");
+}
+
+TEST(SlurmImport, AJobWithoutMemoryGetsAllOfItAsInSlurm) {
+  const std::string conf = "TaskPlugin=task/cgroup\nPartitionName=a";
   SlurmImport strict, unknown;
   ASSERT_TRUE(read(&strict, {{"slurm.conf", conf}, {"cgroup.conf", "ConstrainRAMSpace=yes"}}).ok());
-  EXPECT_EQ(strict.report().rows.at(0).xce.find("in a, a job without --mem"), 0U);
-  EXPECT_EQ(strict.report().warnings.size(), 1U);
+  EXPECT_TRUE(op_of<QueueControl>(strict.changes({}, {}), 0).queue.all_memory);
+  EXPECT_EQ(strict.report().warnings.size(), 0U);
   ASSERT_TRUE(read(&unknown, {{"slurm.conf", conf}}).ok());
   ASSERT_EQ(unknown.report().warnings.size(), 1U);
   EXPECT_NE(unknown.report().warnings[0].find("cgroup.conf, which cannot be read"),

@@ -17,14 +17,16 @@ ACCEPTED = {
         "they describe daemons and plugins"
     ),
     "accountingstoragetres grestypes": "the workers report their resources",
-    "defmempercpu maxmempercpu preemptmode preempttype": "each queue has them, and is compared",
+    "defmempercpu defmempernode maxmempercpu preemptmode preempttype": (
+        "each queue has them, and is compared"
+    ),
     "minjobage": "finished jobs stay visible for longer",
     "prioritytype": "without weights, priority/multifactor orders jobs as priority/basic does",
 }
 NODE_KEYS = ("availablefeatures", "cputot", "gres", "partitions", "realmemory", "weight")
 # If XCE differs in one of these, a job that runs on Slurm can be killed or refused.
 HARMFUL = re.compile(
-    r"(OverTimeLimit|DefMemPer(Node|GPU)|PrologEpilogTimeout)=|no DefMemPerCPU",
+    r"(OverTimeLimit|DefMemPerGPU|PrologEpilogTimeout)=",
     re.IGNORECASE,
 )
 
@@ -86,6 +88,8 @@ def partition_in_xces_terms(config: Record, partition: Record) -> Record:
         if partition.get(f"{limit}pernode") == "unlimited" and f"{limit}percpu" in config:
             del same[f"{limit}pernode"]
             same[f"{limit}percpu"] = config[f"{limit}percpu"]
+    if same.get("defmempernode") == "unlimited":
+        same["defmempernode"] = config.get("defmempernode", "unlimited")
     if config["selecttype"] == "select/linear" and partition["oversubscribe"] == "no":
         same["oversubscribe"] = "exclusive"
     if config.get("preempttype") != "preempt/partition_prio":

@@ -140,6 +140,25 @@ class MemoryRules : public JobLimits {
   MemoryRules() : JobLimits(since(kVersion08)) {}
 };
 
+TEST_F(MemoryRules, TheMostSpecificDefaultApplies) {
+  const auto job_in = [this](const char* name, uint32_t per_cpu_mb, uint32_t per_host_mb) {
+    QueueControl create{QueueAction::kCreate};
+    create.queue.name = name;
+    create.queue.default_memory_per_cpu_mb = per_cpu_mb;
+    create.queue.default_memory_mb = per_host_mb;
+    create.queue.all_memory = true;
+    EXPECT_EQ(run(root(), create).status, 0);
+    const JobSpec spec = admitted(in_queue(name));
+    return std::tuple(spec.options->memory_per_cpu_mb, spec.memory_mb, spec.options->all_memory);
+  };
+  EXPECT_EQ(job_in("per-cpu", 10, 20), std::tuple(10U, uint64_t{0}, false));
+  EXPECT_EQ(job_in("per-host", 0, 20), std::tuple(0U, uint64_t{20}, false));
+  EXPECT_EQ(job_in("all", 0, 0), std::tuple(0U, uint64_t{0}, true));
+  JobSpec own = in_queue("all");
+  own.memory_mb = 5;
+  EXPECT_FALSE(admitted(own).options->all_memory);
+}
+
 TEST_F(MemoryRules, OnlyAllOfItsQueuesRelaxTheMemoryRulesOfAJob) {
   QueueControl soft{QueueAction::kCreate};
   soft.queue.name = "soft";

@@ -10,6 +10,7 @@
 #include "controller/state/operations/jobs/admission/job_shape.h"
 #include "controller/state/operations/jobs/admission/memory_per_cpu.h"
 #include "controller/state/operations/jobs/admission/mistakes.h"
+#include "controller/state/operations/jobs/admission/queue_memory.h"
 #include "controller/state/operations/jobs/admission/shards.h"
 #include "controller/state/operations/jobs/attempts/recovery.h"
 #include "controller/state/operations/site/account_rules.h"
@@ -166,15 +167,12 @@ Result settle_existing_job(const Tables& tables, const Admission& admission, con
 
 // What the queue gives to jobs that ask for nothing of it, and whether it takes this one.
 Result settle_size(const Tables& tables, const Queue& queue, JobSpec& spec) {
-  if (spec.options.empty() && queue.default_memory_per_cpu_mb == 0 && queue.max_nodes == 0)
-    return {};  // as with most jobs
+  add_default_memory(queue, spec);
+  if (spec.options.empty() && queue.max_nodes == 0) return {};  // as with most jobs
   JobOptions options = spec.options;
   if (options.tasks == 0 && options.tasks_per_host != 0)
     options.tasks = std::min(options.tasks_per_host, kMaxTasks / std::max(1U, spec.nodes)) *
                     std::max(1U, spec.nodes);
-  if (queue.default_memory_per_cpu_mb != 0 && spec.memory_mb == 0 && !options.all_memory &&
-      (options.memory_per_cpu_mb | options.memory_per_gpu_mb) == 0 && !fit::has_part_queues(spec))
-    options.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
   if (queue.max_nodes != 0 && spec.nodes > queue.max_nodes)
     return refuse(code::kHostsOverQueueLimit(queue.name, queue.max_nodes, spec.nodes));
   spec.options = std::move(options);

@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "model/fit/parts.h"
+
 namespace xce::state {
 namespace {
 
@@ -15,6 +17,23 @@ void set_memory_rules(bool is_soft, bool is_ignored, JobSpec& spec) {
 }
 
 }  // namespace
+
+void add_default_memory(const Queue& queue, JobSpec& spec) {
+  if ((queue.default_memory_per_cpu_mb | queue.default_memory_mb) == 0 && !queue.all_memory) return;
+  JobOptions options = spec.options;
+  if (spec.memory_mb != 0 || options.all_memory ||
+      (options.memory_per_cpu_mb | options.memory_per_gpu_mb) != 0 || fit::has_part_queues(spec))
+    return;
+  if (queue.default_memory_per_cpu_mb != 0)
+    options.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
+  else if (!options.parts.empty())
+    return;  // each part has its own amount per host
+  else if (queue.default_memory_mb != 0)
+    spec.memory_mb = queue.default_memory_mb;
+  else
+    options.all_memory = true;
+  spec.options = std::move(options);
+}
 
 void drop_memory_rules_of_queue(JobSpec& spec) { set_memory_rules(false, false, spec); }
 

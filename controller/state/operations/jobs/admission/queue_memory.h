@@ -8,6 +8,9 @@
 
 namespace xce::state {
 
+// Gives a job that names no memory the queue's default, if it has one.
+void add_default_memory(const Queue& queue, JobSpec& spec);
+
 // Before admission, so that neither a request nor an earlier queue can relax the rules.
 void drop_memory_rules_of_queue(JobSpec& spec);
 // After admission, when the job's queues are known.
