@@ -24,6 +24,11 @@ class Imported:
     shown: dict[str, str]  # by scontrol: config, partitions and nodes
 
 
+def accept_options(rows: list[dict[str, Any]]) -> list[str]:
+    """The options without which the import refuses to apply a file with these rows."""
+    return sorted({"--accept=" + row["slurm"].split("=")[0] for row in rows if row["harmful"]})
+
+
 def start_advised_workers(launcher: Launcher, rows: list[dict[str, Any]]) -> None:
     for row in rows:
         advice = re.match(r"on each host, run: xcecd([^;]*);", row["xce"])
@@ -53,8 +58,9 @@ def import_into_cluster(
 
         try:
             launcher.start_controller("c1")
-            options = "--slurm-release 24.11 --apply --json"
-            rows = json.loads(run("cli/xce", f"import slurm.conf {options}"))["import"]
+            command = "import slurm.conf --slurm-release 24.11 --json"
+            rows = json.loads(run("cli/xce", command))["import"]
+            run("cli/xce", " ".join([command, "--apply", *accept_options(rows)]))
             settings = run("cli/xce", "config export")
             if not with_hosts:
                 return Imported(rows, settings, {})
