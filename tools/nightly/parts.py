@@ -125,7 +125,8 @@ def _planning(settings: Settings, minutes: float) -> Stages:
     seed = day_number(settings.date) * _SIM_SEEDS_PER_DAY
     run = "./dev stress planning"
     line = f"{run} {seed} {round(minutes * _PLANNING_SEEDS_PER_MINUTE)}"
-    return [[Command("planning", line, each_failure=(r"seed (\d+): .*", run + " {} 1 --trace"))]]
+    each = (r"# seed (\d+) site \d+ FAILS: .*", run + " {} 1 --trace")
+    return [[Command("planning", line, each_failure=each)]]
 
 
 def _slurm_diff(settings: Settings, minutes: float) -> Stages:

@@ -115,6 +115,8 @@ def the_configuration_follows_the_settings(folder: pathlib.Path) -> None:
 
 
 def sshare_has_usage_without_fair_share(folder: pathlib.Path) -> None:
+    (folder / "policy.toml").write_text('[scheduling]\nfair_share_half_life = "none"\n')
+    cases.sh("xce config apply policy.toml", folder)
     cases.sh("sacctmgr -iQ add account used; sacctmgr -iQ add user root account=used", folder)
     submit(folder, "-W -A used -c 4 --wrap 'sleep 2'")
     eventually(folder, "sshare -nP -A used -o rawusage | grep -c '^[1-9]'", "2")
