@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import base64
 import functools
 import math
+import os
 import time
 from collections.abc import Iterator, Sequence
 from typing import Any
@@ -141,10 +141,14 @@ class Connection:
         self, job_id: int, stream: str, patience_s: float, offset: int = 0, wait_ms: int = 0
     ) -> Iterator[bytes]:
         """Yields a job's output from its host, until there is none within `wait_ms`."""
+        request = {"id": job_id, "stream": stream, "wait_ms": wait_ms}
         while True:
-            request = {"id": job_id, "stream": stream, "offset": offset, "wait_ms": wait_ms}
-            piece = self.call("joblog", patience_s, **request)
-            if data := base64.b64decode(piece["data"]):
+            with open(os.memfd_create("output"), "rb", buffering=0) as file:
+                piece = self.call(
+                    "joboutput", patience_s, offset=offset, fd=file.fileno(), **request
+                )
+                data = os.pread(file.fileno(), piece["size"], 0)
+            if data:
                 offset += len(data)
                 yield data
             if piece["eof"] or not data:

@@ -90,6 +90,8 @@ class Executor(concurrent.futures.Executor):
         if self._session.pool and _pool.can_share(request):
             request["name"] = self._fields.get("name", "xce-pool")
             return self._session.start_pooled(calls, request)
+        if self._max_workers and not self._session.pool and _pool.can_share(request):
+            request = self._session.in_turn(request, self._max_workers)
         return self._session.start_calls(calls, 1, request, unwrap=True)[0]
 
     def map(

@@ -1,8 +1,8 @@
 """The fallback for hosts that cannot see the user's folder.
 
 The pickled calls travel in the job's script. The job writes its result to a private file in /tmp
-that serves as its standard error, so the client can read it through the controllers. A small job
-deletes those files afterwards.
+that serves as its standard error, so the client can read it like any job output. A small job
+deletes those files afterwards. From outside the cluster, a script that is too large is uploaded.
 """
 
 from __future__ import annotations
@@ -10,11 +10,12 @@ from __future__ import annotations
 import collections
 import marshal
 import os
+import tempfile
 import uuid
 from pathlib import Path
 from typing import Any
 
-from xce import _script
+from xce import _login, _script
 from xce._batch import Batch
 from xce._connection import Connection
 from xce._errors import Error, log
@@ -30,7 +31,8 @@ class Inline:
     """`request` is thread-safe; the other methods belong to the thread that collects results."""
 
     def __init__(self, connection: Connection) -> None:
-        self.needed = False  # some host could not see the folder
+        self._uploads = _login.is_outside()
+        self.needed = self._uploads  # some host cannot see the folder
         self._connection = connection
         self._warned = False
         self._fetched: dict[tuple[str, str, str], list[str]] = collections.defaultdict(list)
@@ -42,6 +44,8 @@ class Inline:
         script = self._script(batch, index, marshal.loads(inputs), int(base.get("umask", "022"), 8))
         if script is None:
             return None
+        if not _fits(script):
+            script = self._upload(script, base.get("queue", "").partition(",")[0])
         stem = f"/tmp/xce-%j-{uuid.uuid4().hex}"  # other users cannot create it in advance
         request = {"stdout_path": f"{stem}.log", **base}
         request.update(script=script, stderr_path=f"{stem}.result", umask="077")
@@ -84,11 +88,19 @@ class Inline:
             except Error as error:
                 log.warning("xce: cannot delete result files in /tmp on host %s: %s", host, error)
 
+    def _upload(self, script: str, queue: str) -> str:
+        with tempfile.TemporaryDirectory() as directory:
+            Path(directory, "calls.py").write_text(script)
+            done = self._connection.call("upload", directory=directory, queue=queue)
+        for what in done["deleted"]:
+            log.warning("xce: deleted %s, which had expired", what)
+        return _script.from_file(f"{done['work_dir']}/calls.py")
+
     def _script(self, batch: Batch, index: int, inputs: dict[str, Any], umask: int) -> str | None:
         files = [str(batch.directory / "shared")] * (len(batch.sizes) > 1)
         files.append(str(batch.file(index, "calls")))
         results = {source for source, *_ in inputs.values() if isinstance(source, str)}
-        if sum(map(os.path.getsize, [*files, *results])) > _script.MAX_BYTES:
+        if not self._uploads and sum(map(os.path.getsize, [*files, *results])) > _script.MAX_BYTES:
             return None
         calls = b"".join(Path(file).read_bytes() for file in files)
         content = {file: Path(file).read_bytes() for file in results}
@@ -96,16 +108,22 @@ class Inline:
         snapshot = Task([calls]).setup["snapshot"]
         if snapshot:
             script = _script.inline(calls, carried, _without_code(snapshot), umask)
-            if script is not None:
+            if self._uploads or _fits(script):
                 return script
         script = _script.inline(calls, carried, b"", umask)
-        if script is not None and snapshot and not self._warned:
+        if not self._uploads and not _fits(script):
+            return None
+        if snapshot and not self._warned:
             self._warned = True
             log.warning(
                 "xce: the snapshot of your modules is too large to send through the controllers, "
                 "so jobs import them from their host's files"
             )
         return script
+
+
+def _fits(script: str) -> bool:
+    return len(script.encode()) <= _script.MAX_BYTES
 
 
 def _without_code(snapshot: str) -> bytes:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import getpass
 import itertools
 import sys
 from collections.abc import Iterable
 
 from xce._connection import Connection
 from xce._errors import Error, log
+from xce._login import user_name
 
 # The longest single wait of the main thread. A signal does not end a wait if it arrives just before
 # it, or in another thread, and Python runs the handler only after the wait.
@@ -39,7 +39,7 @@ def ended_program() -> bool:
 def withdraw(connection: Connection, submit_key: str) -> None:
     """Kills what an interrupted submission has created under this prefix of submit keys."""
     try:
-        rows = connection.rows("joblist", _PATIENCE_S, user=getpass.getuser(), states=["active"])
+        rows = connection.rows("joblist", _PATIENCE_S, user=user_name(), states=["active"])
         ours = (row for row in rows if (row["submit_key"] or "").startswith(submit_key))
         if ids := sorted({row["array_id"] or row["id"] for row in ours}):
             connection.kill(ids, _PATIENCE_S, whole_array=True)

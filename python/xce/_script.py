@@ -13,6 +13,7 @@ from importlib.machinery import SourceFileLoader
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from xce import _login
 from xce._host_modules import PACKAGE
 from xce._host_runner import NO_FILES_CODE, NO_FILES_TEXT
 
@@ -64,11 +65,23 @@ def from_folder(runtime: Path, entry: str, *arguments: object) -> str:
     )
 
 
-def inline(*arguments: object) -> str | None:
-    """Returns a script that calls `run_inline`, or None if it would be too large."""
+def inline(*arguments: object) -> str:
+    """Returns a script that calls `run_inline`. It may have more than MAX_BYTES."""
     data = zlib.compress(marshal.dumps((_runtime(compiled=False), arguments)))  # type: ignore[arg-type]
-    script = _start() + _INLINE.format(data=base64.b64encode(data), first=_FIRST_MODULE)
-    return script if len(script.encode()) <= MAX_BYTES else None
+    return _start() + _INLINE.format(data=base64.b64encode(data), first=_FIRST_MODULE)
+
+
+def from_file(path: str) -> str:
+    """Returns a script that runs the one in `path`."""
+    return _start() + f"with open({path!a}) as file:\n    text = file.read()\nexec(text)\n"
+
+
+def needed_python() -> str:
+    """Says in words which interpreter a script runs."""
+    version = "{}.{}".format(*sys.version_info)
+    if _login.is_outside():
+        return f"Python {version}, as python{version} or python3 on the job's PATH"
+    return f"Python {version} at {sys.executable}"
 
 
 @functools.cache
@@ -96,7 +109,13 @@ def _start() -> str:
         wanted += f" ({sys.implementation.name})"
     tag = sys.implementation.cache_tag
     check = _CHECK_VERSION.format(tag=tag, wanted=wanted, code=_OTHER_PYTHON_CODE)
-    return _first_lines(sys.executable) + check
+    return (_search_lines() if _login.is_outside() else _first_lines(sys.executable)) + check
+
+
+def _search_lines() -> str:
+    """This machine's paths mean nothing in the cluster."""
+    python = "python{}.{}".format(*sys.version_info)
+    return f"#!/bin/sh\n''':'\nexec \"$(command -v {python} || echo python3)\" \"$0\"\n'''\n"
 
 
 def _first_lines(python: str) -> str:

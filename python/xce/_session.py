@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import itertools
 import uuid
 from os import PathLike
 from typing import Any
 
-from xce import _chunks, _edits, _inputs, _interrupts, _pool, _workspace
+from xce import _chunks, _edits, _inputs, _interrupts, _login, _pool, _workspace
 from xce._batch import Batch
 from xce._calls import Calls, Writer
 from xce._connection import connect
@@ -43,7 +44,8 @@ class Session:
         self._inline = Inline(self.connection)
         self.tracker = Tracker(self.connection, self._on_close)
         self.pool: _pool.Pool | None = None
-        if max_workers is not None:
+        self._turns = itertools.count()
+        if max_workers is not None and not _login.is_outside():  # a pool needs the folder
             self.pool = _pool.Pool(max_workers, self.connection, self.workspace, self.tracker)
             self.tracker.before_interrupt = self.pool.cancel_all
 
@@ -73,6 +75,12 @@ class Session:
             array = ArrayTask(keyed, self.connection, job_id)
             return self.tracker.track([(array.first_id(), array)])[0]
         return self.tracker.track([(job_id, CommandTask(keyed))])[0]
+
+    def in_turn(self, request: dict[str, Any], limit: int) -> dict[str, Any]:
+        """Without a pool, `limit` chains of jobs keep the number of running calls within it."""
+        chain = f".{self.workspace.name[-8:]}.{next(self._turns) % limit}"
+        waits = [*request.get("dependencies", []), {"kind": "singleton"}]
+        return {**request, "name": request["name"] + chain, "dependencies": waits}
 
     def start_pooled(self, calls: Calls, request: dict[str, Any]) -> Job[Any]:
         assert self.pool is not None

@@ -9,7 +9,7 @@ import os
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Union
 
-from xce import _libxce
+from xce import _libxce, _login
 from xce._errors import Error, log
 from xce._future import Job
 from xce._inputs import DEPENDENCY_KINDS
@@ -53,7 +53,7 @@ def merge(base: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, Any
         elif name in DEPENDENCY_KINDS and value is not None:
             fields[name] = _jobs(name, value)
         elif name == "work_dir" and value is not None:
-            fields[name] = os.path.abspath(os.path.expanduser(value))
+            fields[name] = _work_dir(os.fspath(value))
         elif name == "gres" and not isinstance(value, (Mapping, type(None))):
             raise TypeError(f'gres takes a dictionary such as {{"gpu": 1}}, not {value!r}')
         elif name == "total_gpus" and isinstance(value, (int, str)):
@@ -72,6 +72,12 @@ def merge(base: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, Any
     elif "gres" in settings:
         fields["gpu_fraction"] = settings.get("gpu_fraction")
     return {name: value for name, value in fields.items() if value is not None}
+
+
+def _work_dir(path: str) -> str:
+    if (home := _login.cluster_home()) is None:
+        return os.path.abspath(os.path.expanduser(path))
+    return os.path.normpath(os.path.join(home, "" if path == "~" else path.removeprefix("~/")))
 
 
 def _parse(name: str, value: object) -> dict[str, Any]:
@@ -132,6 +138,8 @@ def _unknown_setting(name: str, known: list[str]) -> str:
 
 
 def environment() -> dict[str, str]:
+    if _login.is_outside():  # libxce knows which variables describe only this machine
+        return dict(entry.split("=", 1) for entry in _libxce.validate("inheritance")["env"])
     env = {}
     for name, value in os.environb.items():
         try:

@@ -13,7 +13,6 @@ import functools
 import marshal
 import math
 import os
-import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -248,7 +247,7 @@ def missed_folder(job: JobInfo, logs: Path, tail: Callable[[], str]) -> bool:
 def explain(job: JobInfo, tail: Callable[[], str]) -> str:
     """Returns what to add to the description of a job that has left no result."""
     if job.why == "launch" and job.exit_code == _NOT_FOUND_CODE:
-        return "Each host needs Python {}.{} at {}.".format(*sys.version_info[:2], sys.executable)
+        return f"Each host needs {_script.needed_python()}."
     return tail()
 
 

@@ -14,7 +14,6 @@ from __future__ import annotations
 import atexit
 import contextlib
 import fcntl
-import getpass
 import hashlib
 import os
 import shutil
@@ -32,6 +31,7 @@ from typing import IO, Any, Protocol
 from xce._connection import Connection
 from xce._errors import Error
 from xce._host_records import create
+from xce._login import user_name
 
 RETENTION_S = 30 * 86400
 _STARTUP_S = 2  # a new directory may not be locked yet
@@ -174,7 +174,7 @@ class Workspace:
             unused = [path for path in found if self._is_unused(path)]
             if not unused:
                 return
-            query = {"user": getpass.getuser(), "states": ["active"]}
+            query = {"user": user_name(), "states": ["active"]}
             rows = connection.rows("joblist", _SWEEP_PATIENCE_S, **query)
             needed = {(row["submit_key"] or "").partition("/")[0] for row in rows}
             for path in unused:
