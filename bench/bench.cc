@@ -141,7 +141,8 @@ static void measure(Run* run) {
     suspicions(run);
   } else {
     for (auto* part : {durable_writes, etcd_beside, slurm_beside, failovers, whole_jobs, many_jobs,
-                       large_history, yearly_report, recoveries, pools, growth::measure_all})
+                       large_history, yearly_report, recoveries, pools, file_copies,
+                       growth::measure_all})
       part(run);
   }
   e2e::kill_descendants();
@@ -182,7 +183,7 @@ int main(int argc, char** argv) {
   app.add_option("--only", only,
                  "run only these benchmarks (comma-separated): durable-write submissions kill stop "
                  "cut term transfer running end-to-end array memory listing kill-big history "
-                 "report recovery pools etcd slurm, and the two parts of 'turns': host-turns "
+                 "report recovery pools cp etcd slurm, and the two parts of 'turns': host-turns "
                  "job-turns; 'growth' selects all of these: " +
                      absl::StrJoin(xce::bench::growth::kRows, " ") +
                      "; 'all' selects every benchmark (default: " +

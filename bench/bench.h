@@ -81,6 +81,7 @@ void whole_jobs(Run* run);      // rows_jobs.cc: submit -> running, end to end
 void many_hosts(Run* run);      // rows_hosts.cc
 void recoveries(Run* run);      // rows_recovery.cc
 void pools(Run* run);           // rows_pools.cc
+void file_copies(Run* run);     // rows_files.cc
 void etcd_beside(Run* run);     // rows_etcd.cc
 void slurm_beside(Run* run);    // rows_slurm.cc
 

@@ -1,0 +1,63 @@
+#!/bin/bash
+# usage: file_copies.sh XCE MEGABYTES FILES
+#
+# Copies one large file and many small ones to a job and back, with `xce cp` and with rsync over
+# OpenSSH, and checks the copies. Prints the best of three times, as lines of "NAME SECONDS". The
+# lines for rsync are missing unless it and sshd are installed.
+set -euo pipefail
+export LC_ALL=C
+
+xce=$1
+top=$(mktemp -d "$HOME/copies.XXXXXX")
+server=
+trap '[ -z "$server" ] || kill "$server"; rm -rf "$top"' EXIT
+cd "$top"
+mkdir -p large small job
+head -c "${2}M" /dev/urandom >large/file
+for ((part = 0; part < $3 / 200; part++)); do
+  mkdir "small/$part"
+  head -c $((200 * 4096)) /dev/urandom | split -b 4096 - "small/$part/"
+done
+job=$("$xce" submit --quiet --wait --workdir "$top/job" -- true)
+
+start_sshd() {
+  local port
+  command -v rsync ssh >/dev/null && [ -x /usr/sbin/sshd ] || return 0
+  [ "$EUID" != 0 ] || mkdir -p /run/sshd
+  ssh-keygen -q -t ed25519 -N '' -f key
+  port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
+  /usr/sbin/sshd -D -f /dev/null -h "$top/key" -o "ListenAddress=127.0.0.1:$port" -o PidFile=none \
+    -o StrictModes=no -o PasswordAuthentication=no -o "AuthorizedKeysFile=$top/key.pub" &
+  server=$!
+  export RSYNC_RSH="ssh -q -F /dev/null -p $port -i $top/key -o BatchMode=yes \
+    -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null"
+  for _ in {1..50}; do
+    if $RSYNC_RSH 127.0.0.1 true; then return; fi
+    sleep 0.1
+  done
+  echo "file_copies.sh: cannot log in to the private sshd" >&2
+  exit 1
+}
+
+measure() { # NAME ORIGINAL COPY COMMAND...
+  local name=$1 original=$2 copy=$3 begin
+  shift 3
+  rm -rf "$copy"
+  sync -f .
+  begin=$EPOCHREALTIME
+  "$@"
+  awk -v name="$name" -v b="$begin" -v e="$EPOCHREALTIME" 'BEGIN { print name, e - b }'
+  diff -r "$original" "$copy" >&2
+}
+
+start_sshd
+for _ in 1 2 3; do
+  for what in large small; do
+    measure "put-$what" $what "job/$what" "$xce" cp $what "$job:"
+    measure "get-$what" $what back "$xce" cp "$job:$what" back
+    [ -n "$server" ] || continue
+    measure "rsync-put-$what" $what "job/$what" rsync -a $what "127.0.0.1:$top/job/"
+    measure "rsync-get-$what" $what back rsync -a "127.0.0.1:$top/job/$what/" back
+  done
+done >times
+sort -k1,1 -k2,2g times | awk '!seen[$1]++'
