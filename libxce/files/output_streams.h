@@ -1,7 +1,7 @@
 // Reads the output of jobs directly from their hosts, with one file stream per host. If the host of
-// a job that does not run is away, another one may have the file. Where no stream can be had, as for
-// another user's job, from an older worker or behind a firewall, the controllers pass the output
-// on. I/O; thread-safe.
+// a job that does not run is away, another one may have the file. Without a stream, as for another
+// user's job, an older worker or behind a firewall, the controllers pass the output on. I/O;
+// thread-safe.
 #ifndef XCE_LIBXCE_FILES_OUTPUT_STREAMS_H_
 #define XCE_LIBXCE_FILES_OUTPUT_STREAMS_H_
 

@@ -16,7 +16,7 @@
 namespace xce::files {
 
 // Runs a call of libxce, and turns its failure into an error with that failure's code
-// (model/codes/coded_status.h): ResourceExhausted for E_XCE_BUSY, and Unavailable without a primary.
+// (model/codes/coded_status.h): ResourceExhausted for E_XCE_BUSY, Unavailable without a primary.
 using CallCluster = std::function<absl::Status(const std::function<int(xcecli_ctx_t)>&)>;
 
 inline constexpr size_t kMaxHostsTried = 16;

@@ -26,7 +26,7 @@ using std::chrono::steady_clock;
 
 constexpr int kIdleMs = 60'000;
 constexpr std::chrono::hours kLifetime(1);
-constexpr int kFirstLookMs = 2, kLookAgainMs = 20;
+constexpr int kFirstLookMs = 2, kLookAgainMs = 20, kLongestPauseMs = 200;
 
 struct Piece {
   FileState state = FileState::kUnreadable;
@@ -98,6 +98,11 @@ class Server {
     const std::chrono::milliseconds wait(std::min<uint64_t>(request.number(3), kIdleMs));
     const auto end = steady_clock::now() + wait;
     hear_worker(0);
+    // The controllers learn of a job's end in a moment, unless they are out of reach.
+    if (!job_runs_ && wait.count() != 0) {
+      hear_worker(pause_after_end_ms_);
+      pause_after_end_ms_ = std::min(kLongestPauseMs, 2 * pause_after_end_ms_ + 1);
+    }
     Piece piece;
     for (int pause_ms = kFirstLookMs;; pause_ms = std::min(kLookAgainMs, pause_ms * 3 / 2)) {
       piece = read_piece(request.text(0), request.number(1), request.number(2));
@@ -184,6 +189,7 @@ class Server {
   Channel* const channel_;
   const ServerSettings& settings_;
   bool job_runs_ = true;
+  int pause_after_end_ms_ = 0;
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The host's end of a file stream (model/files/protocol.h). I/O; it changes the process's directory.
+// The host's end of a file stream (model/files/protocol.h). I/O; it changes the current directory.
 #ifndef XCE_WORKER_FILES_SERVER_H_
 #define XCE_WORKER_FILES_SERVER_H_
 

@@ -5,11 +5,12 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <csignal>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <memory>
 #include <random>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -54,10 +55,18 @@ class Unpacker {
     if (chdir(target_.c_str()) == 0) return absl::OkStatus();
     if (target_.back() == '/' || pattern_ == "." || (errno != ENOENT && errno != ENOTDIR))
       return absl::FailedPreconditionError(file_error("write to", target_).message());
-    const size_t start = target_.rfind('/') + 1;
-    if (start != 0 && chdir(target_.substr(0, start).c_str()) != 0)
+    // A link that the user has named stays, and its file is replaced.
+    std::error_code error;
+    std::string path = target_;
+    if (std::filesystem::exists(path, error)) {
+      if (!std::filesystem::is_regular_file(path, error) ||
+          (path = std::filesystem::canonical(path, error)).empty())
+        return absl::FailedPreconditionError(target_ + " is neither a file nor a directory");
+    }
+    const size_t start = path.rfind('/') + 1;
+    if (start != 0 && chdir(path.substr(0, start).c_str()) != 0)
       return absl::FailedPreconditionError(file_error("write", target_).message());
-    new_top_ = target_.substr(start);
+    new_top_ = path.substr(start);
     return absl::OkStatus();
   }
 
@@ -90,9 +99,6 @@ class Unpacker {
         return absl::FailedPreconditionError("cannot replace " + path + " with a directory");
       return write(entry, path, path);
     }
-    const bool is_top = path.find('/') == std::string::npos;
-    if (is_top && lstat(path.c_str(), &old) == 0 && !S_ISREG(old.st_mode) && !S_ISLNK(old.st_mode))
-      return absl::FailedPreconditionError("cannot replace " + path + " with a file");
     const std::string partial = path.substr(0, path.rfind('/') + 1) + partial_name_;
     absl::Status status = write(entry, partial, path);
     if (status.ok() && std::rename(partial.c_str(), path.c_str()) != 0)

@@ -238,6 +238,7 @@ void add_request(const JobSpec& spec, Sheet* sheet) {
   const JobOptions& options = spec.options;
   sheet->line("Asks for", printable(request_words(spec)));
   sheet->line("Tags", printable(absl::StrJoin(options.tags, ", ")));
+  sheet->line("Snapshot", printable(options.snapshot));
   sheet->line("Features", printable(options.features));
   sheet->line("On", printable(options.wanted_hosts));
   sheet->line("Not on", printable(options.refused_hosts));

@@ -138,7 +138,9 @@ const Host* DaemonQueries::host_for_stream(const Request& request, const state::
     last_stream_host_ = host->attrs.name;
     return host;
   }
-  const auto may_join = [&](const Host& host) { return host.state <= HostState::kDrained && is_new(host); };
+  const auto may_join = [&](const Host& host) {
+    return host.state <= HostState::kDrained && is_new(host);
+  };
   const Host* const expected = find_stream_host(state, search, may_join);
   if (expected != nullptr && gate_->hold(request, expected->attrs.name, time_->now_ms()))
     return nullptr;

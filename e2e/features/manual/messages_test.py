@@ -138,7 +138,8 @@ class MessagesTest(ShellTest):
 
     def test_an_array_suggests_a_task_that_it_has(self) -> None:
         job = self.submit("--hold --array 4-6 -- date")
-        self.assertIn(f"such as {job}[4]", self.sh(f"xce logs -f {job}", succeeds=False))
+        said = self.sh(f"xce modify {job} --calendar '0 3 * * *'", succeeds=False)
+        self.assertIn(f"such as {job}[4]", said)
 
     def test_an_allocation_is_no_array(self) -> None:
         said = self.sh("xce alloc --array 1-2%1 -- echo ran", succeeds=False)
