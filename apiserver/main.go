@@ -26,6 +26,7 @@ import (
 	"xce.example/apiserver/model"
 	"xce.example/apiserver/outside"
 	"xce.example/apiserver/samples"
+	"xce.example/apiserver/services"
 	"xce.example/apiserver/web"
 	"xce.example/apiserver/workload"
 )
@@ -119,6 +120,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 	defer work.Close()
 	options.Workload, options.ControllerMetrics = work.For, settings.ControllerMetrics
 	options.Slurm = client
+	options.Services = services.New(client.Ask, client.Change, settings.ServiceDomain, log)
 	rest := api.New(client, hub, log, backend.Version(), options)
 	server, serve, err := newServer(settings, rest.Handler(web.Handler()), log)
 	if err != nil {
@@ -138,12 +140,18 @@ func run(settings *config.Config, log *zap.Logger) int {
 		log.Warn("cannot notify systemd", zap.Error(err))
 	}
 
-	hub.Observe = options.Samples.NoteEvent
+	hub.Observe = func(event *model.Event) {
+		options.Samples.NoteEvent(event)
+		if event.Kind == "gap" || event.Job != nil && event.Job.Service != "" {
+			options.Services.Wake()
+		}
+	}
 	collecting, stopCollecting := context.WithCancel(context.Background())
 	collected := make(chan struct{})
 	primary := func() string { return client.Connection().Master }
 	go func() { defer close(collected); options.Samples.Collect(collecting, client.Ask, primary, log) }()
 	defer func() { stopCollecting(); <-collected }()
+	go options.Services.Run(collecting)
 
 	started := make(chan error, 1)
 	go func() { started <- client.Start() }()

@@ -132,7 +132,11 @@ SplitArguments split_arguments(const std::vector<std::string>& args, Registry* r
         command.app->get_name() == args[at])
       split.command = &command;
   }
-  if (split.command == nullptr || !split.command->takes_tail) {
+  const auto is_next = [&](const CLI::App* app) {
+    return at + 1 < args.size() && app->get_name() == args[at + 1];
+  };
+  if (split.command == nullptr || !split.command->takes_tail ||
+      !std::as_const(*split.command->app).get_subcommands(is_next).empty()) {
     split.own.insert(split.own.end(), args.begin() + static_cast<std::ptrdiff_t>(at), args.end());
     if (split.command != nullptr) respell_verb(at, split.command->app, &split.own);
     if (split.command != nullptr && args[at] == "host")

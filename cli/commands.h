@@ -71,6 +71,7 @@ class Registry {
 void register_submit(Registry* registry);        // submit
 void register_run(Registry* registry);           // run
 void register_alloc(Registry* registry);         // alloc
+void register_serve(Registry* registry);         // serve, serve list show scale allow stop
 void register_jobs(Registry* registry);          // jobs, job
 void register_top(Registry* registry);           // top
 void register_history(Registry* registry);       // history

@@ -141,6 +141,7 @@ constexpr CommandGroup kGroups[] = {
     {register_submit, "submit"},
     {register_run, "run"},
     {register_alloc, "alloc"},
+    {register_serve, "serve"},
     {register_jobs, "jobs job"},
     {register_top, "top"},
     {register_history, "history"},

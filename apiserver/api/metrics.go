@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -51,6 +52,11 @@ func (s *Server) serveMetrics(w http.ResponseWriter, r *http.Request) {
 	workload := prometheus.NewRegistry()
 	if rights := model.RightsOf(r.Context()); rights != nil && s.options.Workload != nil {
 		workload.MustRegister(s.options.Workload(seesAccount(rights)))
+	}
+	if rights := model.RightsOf(r.Context()); rights != nil && s.options.Services != nil {
+		workload.MustRegister(s.options.Services.Metrics(func(user, account string) bool {
+			return !rights.HidesJobs || user == rights.User || slices.Contains(rights.Coordinated, account)
+		}))
 	}
 	promhttp.HandlerFor(prometheus.Gatherers{s.metrics.registry, workload}, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"math"
 	"sync"
 	"time"
 
@@ -56,12 +57,17 @@ func keyOf(person *model.Person) tokenKey { return tokenKey{person.User, person.
 
 // last returns the newest answer, or nil. It asks nobody.
 func (c *rightsCache) last(person *model.Person) (rights *model.Rights, fresh bool) {
+	rights, age := c.lastWithAge(person)
+	return rights, age < c.freshFor
+}
+
+func (c *rightsCache) lastWithAge(person *model.Person) (*model.Rights, time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if entry := c.entries[keyOf(person)]; entry != nil {
-		return entry.last, time.Since(entry.askedAt) < c.freshFor
+		return entry.last, time.Since(entry.askedAt)
 	}
-	return nil, false
+	return nil, math.MaxInt64
 }
 
 // get returns a fresh answer. For a change it waits for a primary as long as a change does, and

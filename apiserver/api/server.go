@@ -17,6 +17,7 @@ import (
 	"xce.example/apiserver/model"
 	"xce.example/apiserver/outside"
 	"xce.example/apiserver/samples"
+	"xce.example/apiserver/services"
 )
 
 // Backend is what the handlers need of the controllers, asked on behalf of the context's person. Errors are *model.Error.
@@ -70,6 +71,8 @@ type Options struct {
 	// Workload adds the metrics about the cluster's work to /metrics; nil: there are none.
 	// Only the accounts that seesAccount accepts appear by name.
 	Workload func(seesAccount func(name string) bool) prometheus.Collector
+	// Services gets the requests for the host names of services; nil: there are none.
+	Services *services.Gateway
 	// ControllerMetrics is the host:port that /metrics/controller relays; "": none.
 	ControllerMetrics string
 	// AnyHost: requests may come under any name. Else only under loopback ones, because a page of another site could send them.
@@ -107,6 +110,8 @@ type Server struct {
 	remembered remembered
 	document   *huma.OpenAPI // of the interface, after Handler
 	schemas    map[string]*huma.Schema
+
+	serviceCalls serviceCalls
 }
 
 // New makes a server of backend, whose pushes arrive in hub.
@@ -208,6 +213,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	s.registerJobChanges(api)
 	s.registerCheckpoints(api)
 	s.registerArrays(api)
+	s.registerServices(api)
 	s.registerHosts(api)
 	s.registerQueues(api)
 	s.registerReservations(api)
@@ -233,7 +239,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	mux.Handle("GET /{$}", page)
 	mux.Handle("GET /assets/", page)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { notFound(mux, w, r) })
-	return s.middleware(mux)
+	return s.withServices(s.middleware(mux))
 }
 
 // withoutTokens makes the description true of a server that asks for none.

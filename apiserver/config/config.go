@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"regexp"
 	"strconv"
 	"time"
 
@@ -22,6 +23,7 @@ type Config struct {
 	CheckOnly         bool    `yaml:"-"`
 	LogLevel          string  `yaml:"log_level"`
 	ControllerMetrics string  `yaml:"controller_metrics"`
+	ServiceDomain     string  `yaml:"service_domain"`
 	ExitIfUnreachable bool    `yaml:"exit_if_unreachable"`
 	DataDir           string  `yaml:"data_dir"` // for the cluster over time; empty: in memory alone
 	HTTPS             HTTPS   `yaml:"https"`
@@ -95,6 +97,7 @@ Usage: xce_apiserver [flags]
                          statistics are kept in memory only.
   --config FILE          read settings from this YAML file, which can have these keys:
                          listen, log_level, exit_if_unreachable, data_dir, controller_metrics,
+                         service_domain,
                          https: {cert, key}, auth: {key_file, issuer, audience, portals,
                          slurm_tokens, oidc: {issuer, client_id, client_secret_file, public_url,
                          scopes, user_claim, user_domains, user_map, min_uid, admins, groups_claim,
@@ -106,6 +109,8 @@ Usage: xce_apiserver [flags]
   --controller-metrics HOST:PORT
                          serve at /metrics/controller the metrics of the controller with this
                          --metrics-listen address, which must be a loopback address
+  --service-domain NAME  also serve each service as LABEL.NAME, besides LABEL.localhost; requires
+                         --auth-key, and a wildcard in DNS and in the certificate
   --name NAME            name that this server reports to the controllers (default: host name)
   --tls-ca FILE          the cluster's CA certificate (XCE_TLS_CA); with --tls-cert and
                          --tls-key, enables TLS to the controllers
@@ -185,6 +190,7 @@ func flagsFor(c *Config, file *string, version *bool) *flag.FlagSet {
 	for name, text := range map[string]*string{
 		"listen": &c.Listen, "port-file": &c.PortFile, "data-dir": &c.DataDir, "log-level": &c.LogLevel, "name": &c.Backend.Name,
 		"controller-metrics": &c.ControllerMetrics,
+		"service-domain":     &c.ServiceDomain,
 		"https-cert":         &c.HTTPS.Cert, "https-key": &c.HTTPS.Key,
 		"auth-key": &c.Auth.KeyFile, "auth-issuer": &c.Auth.Issuer, "auth-audience": &c.Auth.Audience,
 		"tls-ca": &c.Backend.TLSCA, "tls-cert": &c.Backend.TLSCert, "tls-key": &c.Backend.TLSKey,
@@ -240,6 +246,10 @@ func (c *Config) check() error {
 		return fmt.Errorf("--controller-metrics %s: expected a loopback address and a port, such "+
 			"as 127.0.0.1:9991", c.ControllerMetrics)
 	}
+	if c.ServiceDomain != "" && (!domainName.MatchString(c.ServiceDomain) || c.Auth.KeyFile == "") {
+		return fmt.Errorf("--service-domain %s: must be a lower-case domain such as "+
+			"services.example.org, and requires --auth-key", c.ServiceDomain)
+	}
 	if !isLoopback(host) {
 		switch {
 		case c.HTTPS.Cert == "":
@@ -269,6 +279,8 @@ func (c *Config) check() error {
 	}
 	return nil
 }
+
+var domainName = regexp.MustCompile(`^[a-z0-9-]{1,63}(\.[a-z0-9-]{1,63}){0,9}$`)
 
 func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 

@@ -15,6 +15,7 @@ type Job struct {
 	Queue       string   `json:"queue"`
 	Queues      []string `json:"queues"` // of a job that may start in any of several
 	State       string   `json:"state"`
+	Service     string   `json:"service"`
 	ModifyIndex uint64   `json:"modify_index"`
 }
 

@@ -36,13 +36,14 @@ const load = (file) =>
     throw new Error("this view could not be loaded; reload the page");
   });
 const VIEWS = {
-  timeline: async (at) => (await load("./timeline.js")).refreshTimeline(at.get("over")),
-  usage: async (at) => (await load("./usage.js")).refreshUsage(at.get("over")),
-  report: async () => (await load("./report.js")).refreshReport(),
-  pools: async () => (await load("./pools.js")).refreshPools(),
-  tokens: async () => (await load("./tokens.js")).refreshTokens(),
-  hosts: async () => Promise.all([(await load("./hosts.js")).refreshHosts(), showMaintenance()]),
-  host: async (at) => (await load("./host.js")).refreshHost(at.get("host") || ""),
+  timeline: async (at) => (await load('./timeline.js')).refreshTimeline(at.get('over')),
+  usage: async (at) => (await load('./usage.js')).refreshUsage(at.get('over')),
+  report: async () => (await load('./report.js')).refreshReport(),
+  pools: async () => (await load('./pools.js')).refreshPools(),
+  services: async () => (await load('./services.js')).refreshServices(),
+  tokens: async () => (await load('./tokens.js')).refreshTokens(),
+  hosts: async () => Promise.all([(await load('./hosts.js')).refreshHosts(), showMaintenance()]),
+  host: async (at) => (await load('./host.js')).refreshHost(at.get('host') || ''),
 };
 
 // ---- the round ----

@@ -24,6 +24,7 @@
 #include "libxce/client/parse_submission.h"
 #include "libxce/client/plan_json.h"
 #include "libxce/client/report_json.h"
+#include "libxce/client/services.h"
 #include "libxce/client/sorted_jobs.h"
 #include "libxce/client/usage_report.h"
 #include "libxce/client/why_json.h"
@@ -337,6 +338,28 @@ int submit(JsonCall* call) {
   return 0;
 }
 
+// The fields of a submission, with "replicas", "ready_path" and "allowed_users".
+int submit_service(JsonCall* call) {
+  JsonRequest job = call->request, own = JsonRequest::object();
+  for (const char* key : {"replicas", "allowed_users"}) {
+    if (job.contains(key)) own[key] = job[key];
+    job.erase(key);
+  }
+  const auto counts = read_json<ServiceControl>(own);
+  if (counts.replicas == 0 && own.contains("replicas") && !own["replicas"].is_null())
+    throw BadRequest(code::kInvalidJsonValue("replicas", "must be at least 1"));
+  ServiceSettings settings{counts.replicas, take_text(&job, "ready_path"), counts.allowed_users};
+  JobSpec spec = read_job_to_submit(job);
+  if (job.value("create_output_dirs", JsonRequest()).is_null()) cli::create_output_dirs(&spec);
+  if (call->ctx == nullptr) return 0;
+  Result result;
+  const int rc = write(call->ctx, service_definition(spec, std::move(settings)), &result);
+  if (rc < 0) return rc;
+  call->answer = {{"name", spec.name}, {"revision", result.count}};
+  add_notice(result.message, &call->answer);
+  return 0;
+}
+
 int dry_run(JsonCall* call) {
   const JobSpec spec = read_job_to_submit(call->request);
   if (call->ctx == nullptr) return 0;
@@ -422,6 +445,9 @@ const struct {
        weights.put.host_weights.push_back(read_json<HostWeight>(c->request));
        return change(c, std::move(weights));
      }},
+    {"servicelist", [](JsonCall* c) { return list(c, "services", services); }},
+    {"servicesub", submit_service},
+    {"servicectrl", [](JsonCall* c) { return change(c, read_json<ServiceControl>(c->request)); }},
     {"tokenlist", token_list},
     {"tokenctrl", [](JsonCall* c) { return change(c, read_token_control(c->request)); }},
     {"auditdenial", audit_denial},

@@ -11,6 +11,7 @@
 #include "libxce/client/access.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
+#include "libxce/client/services.h"
 #include "model/codes/client.h"
 #include "model/codes/service.h"
 #include "model/configuration/records.h"
@@ -195,6 +196,19 @@ int certificates(xcecli_ctx_t ctx, std::vector<CertificateRecord>* out) {
   };
   const int rc = read_site_pages(
       ctx, [](wire::Op::Builder to) { to.setCertificateList(); }, take);
+  if (rc >= 0) *out = std::move(all);
+  return rc;
+}
+
+int services(xcecli_ctx_t ctx, std::vector<ServiceRecord>* out) {
+  std::vector<ServiceRecord> all;
+  const auto take = [&all](wire::Body::Reader body) {
+    if (!body.isServices()) return false;
+    for (const auto one : body.getServices()) all.push_back(wire::read<ServiceRecord>(one));
+    return true;
+  };
+  const int rc = read_site_pages(
+      ctx, [](wire::Op::Builder to) { to.setServiceList(); }, take);
   if (rc >= 0) *out = std::move(all);
   return rc;
 }

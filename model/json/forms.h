@@ -98,6 +98,8 @@ inline const char* name_of(PolicyKind value) { return schema_name(value); }
 inline const char* name_of(SiteRole value) { return schema_name(value); }
 inline const char* name_of(TokenState value) { return schema_name(value); }
 inline const char* name_of(TokenAction value) { return schema_name(value); }
+inline const char* name_of(ServiceAction value) { return schema_name(value); }
+inline const char* name_of(ReplicaPhase value) { return schema_name(value); }
 inline const char* name_of(DeletedPart value) { return schema_name(value); }
 inline const char* name_of(Effect value) { return schema_name(value); }
 inline const char* name_of(HostCondition value) { return schema_name(value); }

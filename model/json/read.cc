@@ -160,6 +160,7 @@ template JobControl read_json(const JsonRequest&);
 template MemberControl read_json(const JsonRequest&);
 template OutputRequest read_json(const JsonRequest&);
 template ApiToken read_json(const JsonRequest&);
+template ServiceControl read_json(const JsonRequest&);
 
 void read_gpu_fraction(const JsonRequest& from, JobSpec* to) {
   const double ppm = from.is_number() ? from.get<double>() * kWholeDevicePpm : 0;

@@ -94,6 +94,19 @@ Json submission_schema() {
   return out;
 }
 
+Json new_service_schema() {
+  Json out = submission_schema();
+  Json& properties = out["properties"];
+  for (const char* own : {"name", "uid", "gid", "submit_key"}) properties.erase(own);
+  properties["replicas"] = type("integer", "number of replicas; default: unchanged, or 1");
+  properties["ready_path"] = type(
+      "string", "path that a ready replica answers with success; default: it only has to listen");
+  properties["allowed_users"] = list_of(type("string"));
+  properties["allowed_users"]["description"] =
+      "users who may call the service, besides its owner; default: unchanged, or none";
+  return out;
+}
+
 Json limit_use_schema() {
   Json limits = Json::object();
   describe_fields<Limits>(&limits);
@@ -269,6 +282,8 @@ Json json_schemas() {
           {"User", written<User>()},
           {"Access", access_schema()},
           {"Token", written<ApiToken>()},
+          {"Service", written<ServiceRecord>()},
+          {"NewService", new_service_schema()},
           {"LimitUse", limit_use_schema()},
           {"Report", report_schema()},
           {"Correction", correction_schema()},

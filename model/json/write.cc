@@ -148,6 +148,7 @@ template Json json_of(const Queue&);
 template Json json_of(const Reservation&);
 template Json json_of(const User&);
 template Json json_of(const ApiToken&);
+template Json json_of(const ServiceRecord&);
 template Json json_of(const ClusterStatus&);
 template Json json_of(const OutputChunk&);
 

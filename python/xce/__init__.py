@@ -11,8 +11,9 @@ if TYPE_CHECKING:
     from xce._future import Job
     from xce._job_info import JobInfo, State
     from xce._outlook import Outlook
+    from xce._service import Service
 
-__all__ = ["Client", "Error", "Executor", "Job", "JobFailed", "JobInfo", "Outlook", "State"]
+__all__ = ["Client", "Error", "Executor", "Job", "JobFailed", "JobInfo", "Outlook", "Service", "State"]
 with open(os.path.join(os.path.dirname(__file__), "VERSION"), encoding="ascii") as _file:
     __version__ = _file.read().strip()
 
@@ -25,6 +26,7 @@ _MODULES = {
     "JobFailed": "_errors",
     "JobInfo": "_job_info",
     "Outlook": "_outlook",
+    "Service": "_service",
     "State": "_job_info",
 }
 

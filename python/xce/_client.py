@@ -19,6 +19,7 @@ from xce._connection import Connection, connect, is_transient
 from xce._errors import Error
 from xce._job_info import RUNNING, JobInfo, State, job_info
 from xce._outlook import Outlook, outlook
+from xce._service import Service, service
 from xce._watcher import Watcher
 
 if TYPE_CHECKING:
@@ -188,6 +189,47 @@ class Client:
         for job in self._jobs_meant(job_id, whole_array, math.inf):
             for task_id in range(job.id, job.id + job.tasks):
                 yield from _lines(self._follow(task_id, stream))
+
+    def serve(
+        self,
+        name: str,
+        command: _settings.Command,
+        *,
+        replicas: int | None = None,
+        ready: str = "",
+        allow: Iterable[str] = (),
+        **settings: Any,
+    ) -> Service:
+        """Creates or updates a service, as `xce serve` does. Does not wait until it is ready."""
+        if isinstance(allow, str):
+            raise TypeError(f"allow takes a list of users, not {allow!r}")
+        request = _submission(command, {**settings, "name": name})
+        request.update(replicas=replicas, ready_path=ready, allowed_users=list(allow))
+        self._connection.call("servicesub", self._timeout_s, **request)
+        return self.service(name)
+
+    def services(self) -> list[Service]:
+        """Lists the services that the caller may call or change."""
+        answer = self._connection.call("servicelist", self._timeout_s)
+        return [service(each) for each in answer["services"]]
+
+    def service(self, name: str, user: str | None = None) -> Service:
+        """Returns a service of this user, or of the caller. Raises Error if there is none."""
+        user = user or self._connection.call("access", self._timeout_s)["user"]
+        for each in self.services():
+            if (each.user, each.name) == (user, name):
+                return each
+        raise Error(f"user {user} has no service {name} that you may see", "E_XCE_NOENT")
+
+    def scale_service(self, name: str, replicas: int) -> None:
+        """Sets the number of replicas of one of the caller's services."""
+        self._connection.call(
+            "servicectrl", self._timeout_s, action="scale", name=name, replicas=replicas
+        )
+
+    def stop_service(self, name: str) -> None:
+        """Removes one of the caller's services. Does not wait for its jobs to end."""
+        self._connection.call("servicectrl", self._timeout_s, action="stop", name=name)
 
     def _job(self, job_id: int, patience_s: float) -> JobInfo:
         return job_info(self._connection.call("jobinfo", patience_s, id=job_id))

@@ -89,7 +89,7 @@ class Connection:
             deadline_s = min(ATTEMPT_S, patience_s) + request.get("wait_ms", 0) / 1000
             try:
                 answer = self._context.call(operation, request, deadline_s)
-                if operation in ("jobsub", "dryrun", "jobctrl"):
+                if operation in ("jobsub", "servicesub", "dryrun", "jobctrl"):
                     _log_warnings(answer)
                 return answer
             except Error as error:

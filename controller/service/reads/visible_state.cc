@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/loopback.h"
 #include "controller/service/access/caller_roles.h"
 #include "controller/service/array_ids.h"
 #include "model/access/privacy.h"
@@ -157,7 +158,9 @@ void VisibleState::visit_services(const std::string& after, Visitor<ServiceRecor
       replica.port = found->attempts->port;
       if (const auto host = state_.hosts().find(replica.host); host != state_.hosts().end()) {
         const HostAttrs& attrs = host->second.attrs;
-        replica.address = attrs.ip_address.empty() ? attrs.address : attrs.ip_address;
+        // On another machine, a loopback address would lead to the wrong host.
+        const bool is_usable = !attrs.ip_address.empty() && !is_loopback_address(attrs.ip_address);
+        replica.address = is_usable ? attrs.ip_address : attrs.address;
       }
     }
     if (!visit(it->first, record)) break;
