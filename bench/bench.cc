@@ -141,8 +141,8 @@ static void measure(Run* run) {
     suspicions(run);
   } else {
     for (auto* part : {durable_writes, etcd_beside, slurm_beside, failovers, whole_jobs, many_jobs,
-                       large_history, yearly_report, recoveries, pools, file_copies,
-                       growth::measure_all})
+                       large_history, yearly_report, recoveries, pools, service_beside_nginx,
+                       file_copies, growth::measure_all})
       part(run);
   }
   e2e::kill_descendants();
@@ -180,14 +180,15 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(0, 1000))
       ->capture_default_str();
   app.add_option("--json", json, "also write the results to this file, as a JSON list of runs");
-  app.add_option("--only", only,
-                 "run only these benchmarks (comma-separated): durable-write submissions kill stop "
-                 "cut term transfer running end-to-end array memory listing kill-big history "
-                 "report recovery pools cp etcd slurm, and the two parts of 'turns': host-turns "
-                 "job-turns; 'growth' selects all of these: " +
-                     absl::StrJoin(xce::bench::growth::kRows, " ") +
-                     "; 'all' selects every benchmark (default: " +
-                     absl::StrJoin(xce::bench::kDefaultRows, " ") + ")")
+  app.add_option(
+         "--only", only,
+         "run only these benchmarks (comma-separated): durable-write submissions kill stop "
+         "cut term transfer running end-to-end array memory listing kill-big history "
+         "report recovery pools service cp etcd slurm, and the two parts of 'turns': host-turns "
+         "job-turns; 'growth' selects all of these: " +
+             absl::StrJoin(xce::bench::growth::kRows, " ") +
+             "; 'all' selects every benchmark (default: " +
+             absl::StrJoin(xce::bench::kDefaultRows, " ") + ")")
       ->delimiter(',');
   CLI11_PARSE(app, argc, argv);
   using xce::bench::Size;

@@ -85,6 +85,8 @@ void file_copies(Run* run);     // rows_files.cc
 void etcd_beside(Run* run);     // rows_etcd.cc
 void slurm_beside(Run* run);    // rows_slurm.cc
 
+void service_beside_nginx(Run* run);  // rows_services.cc
+
 // Without --only or --full. With and without TLS, they take about five minutes on two cores.
 inline constexpr const char* kDefaultRows[] = {"durable-write", "submissions", "slurm",
                                                "kill",          "stop",        "running",

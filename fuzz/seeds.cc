@@ -76,6 +76,8 @@ xce::Op site_op(unsigned which) {
       token.expires_ms = 1700000100000;
       return xce::TokenControl{xce::TokenAction::kIssue, token};
     }
+    case wire::Op::SERVICE_CTRL:
+      return xce::ServiceControl{xce::ServiceAction::kAllow, "llm", "ann", 2, {"bob"}};
     case wire::Op::CERTIFICATE_CTRL:
       return xce::CertificateControl{{{"A1", xce::Role::kWorker, "h1"}}};
     default: return std::monostate{};

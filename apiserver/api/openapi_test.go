@@ -41,6 +41,8 @@ var sampleBodies = map[string]string{
 	"create-reservation": `{"name": "r", "all_hosts": true}`, "change-reservation": `{"repeat": "daily"}`,
 	"weigh-hosts":   `{"hosts": "n[1-2]", "weight": 10}`,
 	"change-access": `{"add": {"operators": ["ann"]}}`,
+	"put-service":   `{"command": ["true"], "replicas": 2}`, "scale-service": `{"replicas": 0}`,
+	"share-service": `{"allowed_users": ["bob"]}`,
 	"correct-usage": `{"queue": "q", "reason": "r", "seconds": {"cpu": -1}, "user": "ann"}`,
 }
 

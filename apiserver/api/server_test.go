@@ -204,6 +204,8 @@ func (f *fake) answer(operation string, request any) (any, error) {
 		return object{"corrections": []any{whole("Correction", object{"user": request.(*correctionFilter).User})}}, nil
 	case "tokenlist":
 		return object{"tokens": []any{whole("Token", object{"id": "01"})}}, nil
+	case "servicelist":
+		return object{"services": []any{whole("Service", object{"name": "h", "user": me.User})}}, nil
 	case "auditdenial":
 		return object{}, nil
 	case "userlist":

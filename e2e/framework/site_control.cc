@@ -48,6 +48,10 @@ void SiteControl::serve() {
 
 std::string SiteControl::answer(const std::string& request) {
   if (request == "primary") return absl::StrCat(cluster_->wait_primary(-1, milliseconds(30000)));
+  if (request == "certificate apiserver") {
+    const ClientTls tls = cluster_->certificate("apiserver", "api");
+    return absl::StrCat(tls.cert, "\n", tls.key);
+  }
   if (request == "stop scheduler") {
     cluster_->scheduler(0).kill9();
     return "ok";

@@ -8,6 +8,7 @@
 // | start controller N      | Restarts it                                 | ok             |
 // | start worker N          | Restarts it with a new boot ID              | ok             |
 // | stop scheduler          | Kills it                                    | ok             |
+// | certificate apiserver   | Issues one. Needs --network                 | Its two files  |
 // | pull|plug ROLE N        | Its network cable. Needs --network          | ok             |
 //
 // I/O, one thread.

@@ -40,6 +40,7 @@ BASES = {
     "NewCorrection": "Correction",
     "NewQueue": "Queue",
     "NewReservation": "Reservation",
+    "NewService": "Submission",
     "PoolSettings": "Pool",
     "QosSettings": "Qos",
     "QueueChange": "Queue",
@@ -87,15 +88,17 @@ def fetch(address: str, path: str, containing: str) -> str:
 def served_sections() -> dict[str, str]:
     """Returns the sections that come from a running cluster."""
     with cluster.running(controllers=3, metrics=True) as site:
-        # Some metrics appear only with a pool, a waiting job or a refused request.
+        # Some metrics appear only with a pool, a service, a waiting job or a refused request.
         site.xce("pool", "add", "spare", "--provider", "/bin/false", "--cpus", 1, "--max", 1)
         site.xce("submit", "--hold", "--", "true")
+        site.xce("serve", "--name", "web", "--", "sleep", "1000")
         api = site.launcher.start_api_server("api", "--rate", "5")
         openapi = json.loads(fetch(api, "/openapi.json", '"paths"'))
         cluster.wait_until(
             "the rate limit applies",
             lambda: HTTPStatus.TOO_MANY_REQUESTS in (get(api, WHOAMI)[0] for _ in range(1000)),
         )
+        fetch(api, "/metrics", "xce_service_")
         work = fetch(api, "/metrics", "xce_pool_hosts{")
         primary = site.metrics_addresses[site.primary() - 1]
         controller = fetch(primary, "/metrics", "xce_raft_peer_match_index{")

@@ -263,6 +263,9 @@ std::vector<RoleCase> role_cases() {
   add(OpCode::kAuditRead, AuditQuery(), "a");
   add(OpCode::kCertificateCtrl, Op(CertificateControl()), "a");
   add(OpCode::kCertificateList, {}, "a");
+  add(OpCode::kServiceList, {}, "ucoa");
+  add(OpCode::kServiceCtrl, Op(ServiceControl()), "ucoa");
+  add(OpCode::kServiceCtrl, Op(ServiceControl{ServiceAction::kReady}), "");
   add(OpCode::kTokenList, Text(), "ucoa");
   add(OpCode::kTokenList, Text("ann"), "a");
   add(OpCode::kTokenList, Text("*"), "a");

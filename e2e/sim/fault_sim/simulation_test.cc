@@ -25,10 +25,10 @@ constexpr uint64_t kDisasterSeeds = 250;
 // How often a rare situation must occur. The shorter run only has to reach it.
 uint64_t at_least(uint64_t with_all_seeds) { return kAllSeeds ? with_all_seeds : 1; }
 
-constexpr int kAccessOperations[] = {wire::Op::ACCESS_READ, wire::Op::TOKEN_CTRL,
-                                     wire::Op::TOKEN_LIST, wire::Op::AUDIT_READ,
-                                     wire::Op::AUDIT_DENIAL, wire::Op::CERTIFICATE_CTRL,
-                                     wire::Op::CERTIFICATE_LIST};
+constexpr int kAccessOperations[] = {
+    wire::Op::ACCESS_READ,      wire::Op::TOKEN_CTRL,   wire::Op::TOKEN_LIST,
+    wire::Op::AUDIT_READ,       wire::Op::AUDIT_DENIAL, wire::Op::CERTIFICATE_CTRL,
+    wire::Op::CERTIFICATE_LIST, wire::Op::SERVICE_CTRL, wire::Op::SERVICE_LIST};
 
 class SimulationTest : public testing::Test {
  protected:

@@ -270,6 +270,7 @@ std::string send_access_request(Caller& caller, EventKind kind) {
     case EventKind::kRole: return change_roles(caller);
     case EventKind::kDelegation: return repeat(caller, reshape_account, caller.is_admin() ? 2 : 8);
     case EventKind::kJobSettings: return change_job(caller);
+    case EventKind::kService: return send_service_request(caller);
     case EventKind::kToken:
       return repeat(caller, caller.random.one_in(4) ? record_certificate : change_token, 4);
     default: return read_everything(caller);

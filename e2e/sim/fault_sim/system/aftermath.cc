@@ -97,12 +97,18 @@ void clean_up_as_administrator(Scene& scene, const std::set<std::string>& dead) 
     for (const auto& [id, job] : scene.history.jobs)
       if (const auto action = help_for(scene, job, dead))
         requests.emplace_back(JobControl{{id}, *action});
+    for (const auto& [label, service] : scene.state.services())
+      requests.emplace_back(
+          ServiceControl{ServiceAction::kStop, service.record.name, service.record.user});
     for (const Op& request : requests) caller.write(request);
   }
 }
 
 std::optional<std::pair<Rule, std::string>> unfinished_business(const Scene& scene,
                                                                 const std::set<std::string>& dead) {
+  if (const state::ServiceTable& left = scene.state.services();
+      !left.empty() && left.begin()->second.record.replicas.empty())
+    return {{Rule::kServices, "service " + left.begin()->first + " still exists"}};
   JobFilter unfinished;
   unfinished.states = kAliveStates;
   if (const auto page = scene.state.jobs(unfinished, 1); !page.jobs.empty()) {

@@ -41,6 +41,7 @@ namespace xce::sim {
   F(kPermission, "permission")            \
   F(kDelegation, "delegation")            \
   F(kTokens, "tokens")                    \
+  F(kServices, "services")                \
   F(kLimit, "limit")                      \
   F(kBudget, "budget")                    \
   F(kCharge, "charge")                    \

@@ -10,6 +10,7 @@
 #include "e2e/sim/fault_sim/system/gpu_checks.h"
 #include "e2e/sim/fault_sim/system/job_maker.h"
 #include "e2e/sim/fault_sim/system/outcome_checks.h"
+#include "e2e/sim/fault_sim/system/service_checks.h"
 #include "e2e/sim/fault_sim/system/signal_checks.h"
 #include "model/accounting/inheritance.h"
 #include "model/codes/gpu_usage.h"
@@ -116,6 +117,7 @@ void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
     if (applied.results[i].status == 0) accepted(entry.commands[i], applied.results[i]);
   }
   check_reservation_ends(scene_, entry, applied);
+  check_services(scene_, applied);
   for (const Event& event : applied.events) {
     const auto* const record = std::get_if<Job>(&event);
     if (record != nullptr && record->spec.step) {
@@ -187,6 +189,7 @@ void LogObserver::accepted(const Command& command, const Result& result) {
   const Op& op = command.op;
   const bool by_user = command.who.role == Role::kUser;
   if (const auto* const spec = std::get_if<JobSpec>(&op); spec != nullptr && !spec->step) {
+    if (spec->options->defines_service) return;
     const JobId first = result.job + (command.own_array_id ? 1 : 0);
     for (JobId id = first; id < first + result.count; ++id) {
       scene_.history.jobs[id].user_hold = spec->hold;

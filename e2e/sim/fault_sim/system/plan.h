@@ -71,6 +71,7 @@ namespace xce::sim {
   F(kDelegation, "delegation", kAccessRequest, 6)           \
   F(kJobSettings, "job-settings", kAccessRequest, 3)        \
   F(kToken, "token", kAccessRequest, 3)                     \
+  F(kService, "service", kAccessRequest, 3)                 \
   F(kAccessRead, "access-read", kAccessRequest, 4)
 
 #define XCE_EVENT_KIND(kind, name, group, weight) kind,

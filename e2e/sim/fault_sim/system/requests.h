@@ -31,6 +31,7 @@ std::string send_read(Caller& caller);
 std::string send_admin_request(Caller& caller, EventKind kind);
 std::string send_pool_request(Caller& caller, EventKind kind);
 std::string send_access_request(Caller& caller, EventKind kind);
+std::string send_service_request(Caller& caller);
 std::string with_outcome(const std::string& request, int status);
 // Like Caller::write(), but sends the request with an operation key, and repeats it if it succeeds.
 int control_twice(Caller& caller, const JobControl& control);

@@ -143,7 +143,15 @@ class EntryCheck {
       const std::string& user = control->token.user;
       if (user.empty() || user == command.who.user) return SiteRole::kUser;
     }
+    if (const auto* const control = std::get_if<ServiceControl>(&op)) {
+      if (control->action > ServiceAction::kAllow) return SiteRole::kAdministrator;
+      if (control->user.empty() || control->user == command.who.user) return SiteRole::kUser;
+      return control->action == ServiceAction::kAllow ? SiteRole::kAdministrator
+                                                      : SiteRole::kCoordinator;
+    }
     const auto* const spec = std::get_if<JobSpec>(&op);
+    if (spec != nullptr && spec->options->defines_service && spec->user == command.who.user)
+      return SiteRole::kUser;
     const JobId first = result.job + (command.own_array_id ? 1 : 0);
     const Job* const job = spec == nullptr ? nullptr : scene_.state.job(first);
     if (job == nullptr || job->spec.user != command.who.user) return SiteRole::kAdministrator;
