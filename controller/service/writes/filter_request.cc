@@ -119,6 +119,11 @@ bool prepare_for_filter(const state::State& state, Request* request) {
   Op& op = std::get<Op>(request->what);
   auto* const spec = std::get_if<JobSpec>(&op);
   if (spec != nullptr) {
+    if (spec->options->defines_service) {  // the filter sees the job as its replicas will be
+      JobOptions options = spec->options;
+      options.service = spec->name;
+      spec->options = std::move(options);
+    }
     add_defaults(state, spec);
     if (spec->recovery->retry_memory_percent == 0) return true;  // as with most jobs
   }

@@ -110,7 +110,7 @@ TEST_F(ReplicasTest, WithoutRoomOneOldReplicaGoesFirstButNeverTheLast) {
   c.pass(2000);
   finish(1);
   c.pass(60'000);
-  EXPECT_EQ(phases(), "2 ready, 3 starting");
+  EXPECT_EQ(phases(), "2 ready, 3 starting, 4 starting");
 }
 
 TEST_F(ReplicasTest, ADrainAndANearTimeLimitEachBringAReplacementFirst) {

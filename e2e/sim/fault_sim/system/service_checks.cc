@@ -12,7 +12,7 @@ std::set<JobId> check_replica_counts(Scene& scene, std::set<JobId>* listed) {
   for (const auto& [label, service] : scene.state.services()) {
     const ServiceRecord& record = service.record;
     uint32_t active = 0;
-    bool waits = false;
+    bool waits = false, has_grown = false;
     for (const ServiceReplica& replica : record.replicas) {
       const Job* const job = scene.state.job(replica.job);
       if (job == nullptr || is_ended(job->state) || !listed->insert(replica.job).second) {
@@ -21,10 +21,11 @@ std::set<JobId> check_replica_counts(Scene& scene, std::set<JobId>* listed) {
       }
       active += replica.phase <= ReplicaPhase::kReady ? 1 : 0;
       waits = waits || is_waiting(job->state);
+      has_grown = has_grown || scene.history.jobs.count(job->id) == 0;
       if (replica.phase != ReplicaPhase::kStopping) kept.insert(replica.job);
     }
     const bool is_delayed = (waits || record.retry_ms != 0) && record.due_ms != 0;
-    if (active > record.wanted + 1 || (active < record.wanted && !is_delayed))
+    if ((has_grown && active > record.wanted + 1) || (active < record.wanted && !is_delayed))
       scene.findings.broken(Rule::kServices, label, " has ", active, " of ", record.wanted,
                             " replicas");
   }

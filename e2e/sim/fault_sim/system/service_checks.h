@@ -1,4 +1,4 @@
-// The rule "services": every replica is accounted for, and there is at most one too many.
+// The rule "services": every replica is accounted for, and only one is added beyond the wanted.
 #ifndef XCE_E2E_SIM_FAULT_SIM_SYSTEM_SERVICE_CHECKS_H_
 #define XCE_E2E_SIM_FAULT_SIM_SYSTEM_SERVICE_CHECKS_H_
 
