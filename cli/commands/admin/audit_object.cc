@@ -15,8 +15,8 @@ namespace xce::cli {
 namespace {
 
 constexpr absl::string_view kAuditKinds[] = {
-    "job",  "queue", "host", "reservation", "account", "qos",     "license",
-    "pool", "token", "user", "limits",      "cluster", "topology"};
+    "job",  "queue", "host", "reservation", "account", "qos",      "license",
+    "pool", "token", "user", "limits",      "cluster", "topology", "service"};
 
 absl::StatusOr<std::string> audited_job(Session& session, const std::string& id) {
   const absl::StatusOr<JobRef> ref = parse_job_ref(id);

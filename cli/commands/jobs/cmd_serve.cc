@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
+#include "cli/commands/files/uploading.h"
 #include "cli/commands/jobs/submitting.h"
 #include "cli/help.h"
 #include "libxce/client/access.h"
@@ -30,6 +31,7 @@ constexpr char kServeExamples[] =
 
 struct ServeOptions {
   SubmitOptions job;
+  UploadOptions upload;
   client::ServiceSettings service;
 };
 
@@ -137,6 +139,7 @@ absl::StatusOr<int> run_serve(const Context& context, const ServeOptions& option
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
   RETURN_IF_ERROR(find_awaited(*session, &job));
   ASSIGN_OR_RETURN(JobSpec spec, job.spec());
+  RETURN_IF_ERROR(upload_for_new_job(*session, options.upload, /*quiet=*/false, &spec));
   Result result;
   RETURN_IF_ERROR(
       session->write("cannot serve", client::service_definition(spec, options.service), &result)
@@ -201,6 +204,7 @@ void register_serve(Registry* registry) {
       .second->action = ServiceAction::kStop;
 
   add_submit_options(group, &options.job);
+  add_upload_options(group, &options.upload);
   client::ServiceSettings& service = options.service;
   add_parsed(group, "--replicas", &service.replicas, number<uint32_t>(1, UINT32_MAX),
              "number of replicas (default: unchanged, or 1)", "N");

@@ -138,7 +138,19 @@ struct Deed {
   Line& line;
   std::vector<std::string>& objects;  // for searches: what the other keys do not name
 
+  bool add_service(const JobSpec& spec) {
+    const JobOptions& options = spec.options;
+    line.add("what", "define service");
+    line.add("name", spec.name);
+    objects.push_back("service " + spec.name);
+    if (!spec.user.empty() && spec.user != command.who.user) line.add("for", spec.user);
+    if (!options.service_users.empty())
+      line.add("users", absl::StrJoin(options.service_users, ","));
+    if (result.status == 0) line.add("revision", result.count);
+    return true;
+  }
   bool operator()(const JobSpec& spec) {
+    if (spec.options->defines_service) return add_service(spec);
     line.add("what", spec.step != nullptr ? "start a step" : "submit");
     if (spec.step != nullptr) line.add("in_job", spec.step->job);
     if (!spec.user.empty() && spec.user != command.who.user) line.add("for", spec.user);
