@@ -20,12 +20,13 @@ bool has_lost_link(const Job& record);
 
 class TaskStops {
  public:
-  explicit TaskStops(const Job& job);
+  // `owns_job`: this command has made the allocation, and ends it with its own exit code.
+  TaskStops(const Job& job, bool owns_job);
 
   // Whether this command runs inside the job's script.
   bool is_in_script() const { return script_.has_value(); }
   // Whether the command must await the step's final records without a timeout: the shepherd is on
-  // another host, so the controllers must stop it.
+  // another host or has no script, so the controllers must stop it.
   bool relies_on_controllers() const { return relies_on_controllers_; }
   bool got_sigterm() const { return got_sigterm_; }
 
@@ -36,12 +37,19 @@ class TaskStops {
   // Only a host's record says that its tasks have ended. `was_linked`: xce_step had connected.
   void note_missing_ends(const Job& record, bool was_linked, const std::string& host);
 
+  // To be called before the command reports that its step was refused.
+  void note_refusal(Session& session);
+
   // Waits until the script may learn of the step's end. Returns the command's exit code, given
   // that of the tasks.
   int finish(Session& session, TaskSignals* signals, int tasks_code);
 
  private:
+  // Without `signals`, it gives up if no controller answers.
+  void await_stop_of_allocation(Session& session, TaskSignals* signals);
+
   const Job job_;
+  const bool is_in_allocation_;  // of salloc or xce alloc, whose command stands for the script
   std::optional<OwnScript> script_;
   bool got_sigterm_ = false, got_stop_ = false;  // the latter from a shepherd
   bool is_marked_ = false, is_cut_short_ = false;

@@ -725,8 +725,11 @@ bool TaskRunner::over() const {
 absl::StatusOr<int> TaskRunner::run() {
   ASSIGN_OR_RETURN(const Job job, find_job());
   attempt_ = job.attempt;
-  stops_.emplace(job);
-  RETURN_IF_ERROR(submit(job));
+  stops_.emplace(job, /*owns_job=*/run_.allocation != nullptr);
+  if (absl::Status submitted = submit(job); !submitted.ok()) {
+    stops_->note_refusal(session_);
+    return submitted;
+  }
   TaskSignals signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH}, job.id);
   std::optional<RawTerminal> terminal;
   if (run_.pty) terminal.emplace();

@@ -3,6 +3,7 @@
 
 import pathlib
 import signal
+import subprocess
 import unittest
 
 from faults import job, run, send, wait_for
@@ -84,6 +85,20 @@ class StoppedStepTest(VerdictCase):
         self.prints(job_id, "returned 143")
         self.faults.repair()
         self.reaches(job_id, "LOST")
+
+    def test_an_allocation_whose_step_a_host_has_stopped_does_not_complete(self) -> None:
+        pathlib.Path("task").write_text(TASK)
+        command = f"echo $SLURM_JOB_ID > id; {SRUN} sh task > out; echo returned >> out"
+        salloc = subprocess.Popen(["salloc", "-Q", "-N2", "-w", "n1,n2", "sh", "-c", command])
+        self.addCleanup(salloc.wait)
+        self.addCleanup(salloc.kill)
+        wait_for("the task runs", lambda: "up" in text_of("out"))
+        self.faults.pause_worker("n2")
+        send(pid_in("step_shepherd"), signal.SIGTERM)
+        self.host_is("n2", "UNREACHABLE")
+        self.assertNotIn("returned", text_of("out"))
+        self.faults.repair()
+        self.reaches(int(text_of("id")), "LOST")
 
     def test_a_shutdown_that_ends_the_task_before_its_shepherd_acts(self) -> None:
         job_id = self.start("--no-requeue", f"{SRUN} sh task")
