@@ -21,6 +21,7 @@ type reportInput struct {
 	Account string `query:"account" json:"account" doc:"only these accounts and their sub-accounts, with commas"`
 	User    string `query:"user" json:"user" doc:"only these users, with commas"`
 	Queue   string `query:"queue" json:"queue" doc:"only these queues, with commas"`
+	Tag     string `query:"tag" json:"tag,omitempty" doc:"only jobs with these tags, with commas; the sums then come from the job history"`
 	Format  string `query:"format" json:"format" enum:"json,csv" default:"json" doc:"with csv, each notice's code is in an X-XCE-Notice header"`
 }
 

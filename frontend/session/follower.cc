@@ -12,14 +12,14 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/exit_code.h"
 #include "frontend/session/own_script.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
-#include "common/base/status_macros.h"
-#include "model/types/job_output.h"
 #include "model/text/words.h"
+#include "model/types/job_output.h"
 
 namespace xce::cli {
 namespace {
@@ -29,7 +29,7 @@ constexpr uint32_t kLogWaitMs = 500;       // that a worker keeps a question; Ct
 constexpr int kLogPatienceMs = 10000;      // for a worker that looks for the new primary
 constexpr int kLogPatienceEndedMs = 2000;  // for the output of a job that has ended
 constexpr uint32_t kOutputChunkBytes = 1024 * 1024;
-constexpr size_t kComparedBytes = 1024;  // to recognize an output file
+constexpr size_t kComparedBytes = 1024;          // to recognize an output file
 constexpr size_t kLongestLineBytes = 64 * 1024;  // behind one label
 constexpr int kArrayPauseMs = 250;
 constexpr int64_t kLateEndMs = 5000;  // a task whose end is reported later is found at the very end
@@ -136,8 +136,8 @@ class Follower {
   const FollowOptions options_;
   JobOutput* const output_;
   std::optional<Job> seen_;  // the job, as last read
-  uint32_t attempt_ = 0;  // whose output is being read
-  std::string host_;      // of that attempt
+  uint32_t attempt_ = 0;     // whose output is being read
+  std::string host_;         // of that attempt
   bool look_again_ = true, has_output_ = false, all_read_ = false;
   bool complained_ = false, told_stuck_ = false;
   long long failing_since_ = 0;  // 0: the output could be read
@@ -267,7 +267,7 @@ absl::StatusOr<std::vector<EndedJob>> follow_jobs(Session& session, std::vector<
   }
 }
 
-absl::Status follow_array(Session& session, JobId array, const std::set<JobId>& only,
+absl::Status follow_group(Session& session, const JobFilter& group, const std::set<JobId>& only,
                           const std::function<OutputReader(JobOutput&, const Job&)>& reader_of) {
   JobOutput output(&session);
   std::map<JobId, Follower> followers;
@@ -289,8 +289,7 @@ absl::Status follow_array(Session& session, JobId array, const std::set<JobId>& 
     followers.at(task.id).see(task);
     return true;
   };
-  JobFilter alive, ended;
-  alive.array_id = ended.array_id = array;
+  JobFilter alive = group, ended = group;
   alive.states = kAliveStates;
   ended.states = kEndedStates;
   while (true) {

@@ -69,9 +69,9 @@ struct FollowOptions {
 absl::StatusOr<std::vector<EndedJob>> follow_jobs(Session& session, std::vector<FollowedJob> jobs,
                                                   FollowOptions options);
 
-// The same for the tasks of an array, or for those in `only` if that is not empty. Their number has
-// no limit, because they are polled. `reader_of` is called for each task once it has started.
-absl::Status follow_array(Session& session, JobId array, const std::set<JobId>& only,
+// The same for the jobs of an array or a tag, or for those in `only` if that is not empty. Their
+// number has no limit, because they are polled. `reader_of` is called for each once it has started.
+absl::Status follow_group(Session& session, const JobFilter& group, const std::set<JobId>& only,
                           const std::function<OutputReader(JobOutput&, const Job&)>& reader_of);
 
 }  // namespace xce::cli

@@ -65,8 +65,8 @@ Json preview_json(const ChangePreview& preview) {
   return json;
 }
 
-int change_jobs_json(xcecli_ctx_t ctx, const JsonRequest& request, bool is_dry_run, Json* answer,
-                     std::vector<CodedText>* notices) {
+int change_jobs_json(xcecli_ctx_t ctx, const JsonRequest& request, bool is_dry_run,
+                     ChangeAnswer* answer) {
   const JobsChange change = read_jobs_change(request);
   if (ctx == nullptr) return 0;
   ChangePlan plan;
@@ -75,9 +75,10 @@ int change_jobs_json(xcecli_ctx_t ctx, const JsonRequest& request, bool is_dry_r
       is_dry_run ? plan_change(ctx, change, &plan) : change_jobs(ctx, change, &plan, &result);
   if (rc < 0) return rc;
   if (is_dry_run) {
-    *answer = preview_json(plan.preview);
+    answer->json = preview_json(plan.preview);
   } else {
-    (*answer)["changed"] = result.count;
+    answer->json["changed"] = result.count;
+    if (result.count != 0) answer->applied = plan.control;
     for (const JobEffect& one : plan.preview.effects) {
       const bool is_left_out = one.effect == xce::Effect::kRefused && result.message.empty();
       if (is_left_out && plan.notices.size() < kMaxRefusalsShown)
@@ -85,7 +86,7 @@ int change_jobs_json(xcecli_ctx_t ctx, const JsonRequest& request, bool is_dry_r
     }
     plan.notices.push_back(result.message);
   }
-  *notices = std::move(plan.notices);
+  answer->notices = std::move(plan.notices);
   return 0;
 }
 

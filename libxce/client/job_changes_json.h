@@ -3,6 +3,7 @@
 #ifndef XCE_LIBXCE_CLIENT_JOB_CHANGES_JSON_H_
 #define XCE_LIBXCE_CLIENT_JOB_CHANGES_JSON_H_
 
+#include <optional>
 #include <vector>
 
 #include "model/json/json.h"
@@ -12,8 +13,14 @@ namespace xce::client {
 
 Json preview_json(const ChangePreview& preview);
 
-int change_jobs_json(xcecli_ctx_t ctx, const JsonRequest& request, bool is_dry_run, Json* answer,
-                     std::vector<CodedText>* notices);
+struct ChangeAnswer {
+  Json json = Json::object();
+  std::vector<CodedText> notices;
+  std::optional<JobControl> applied;  // if it changed a job
+};
+
+int change_jobs_json(xcecli_ctx_t ctx, const JsonRequest& request, bool is_dry_run,
+                     ChangeAnswer* answer);
 
 }  // namespace xce::client
 

@@ -16,6 +16,7 @@
 #include "libxce/client/access.h"
 #include "libxce/client/corrections.h"
 #include "libxce/client/file_calls.h"
+#include "libxce/client/job_changes_json.h"
 #include "libxce/client/json_mistakes.h"
 #include "libxce/client/json_settings.h"
 #include "libxce/client/listed_reservations.h"
@@ -379,6 +380,15 @@ int change(JsonCall* call, const Op& op) {
   return rc;
 }
 
+int job_change(JsonCall* call, bool is_dry_run) {
+  ChangeAnswer made;
+  const int rc = change_jobs_json(call->ctx, call->request, is_dry_run, &made);
+  call->answer = std::move(made.json);
+  for (const CodedText& notice : made.notices) add_notice(notice, &call->answer);
+  if (made.applied) add_mistakes(warnings_about_write(call->ctx, *made.applied), &call->answer);
+  return rc;
+}
+
 int member_control(JsonCall* call) {
   const auto control = read_json<MemberControl>(call->request);
   return call->ctx == nullptr ? 0 : change_members(call->ctx, control);
@@ -421,6 +431,8 @@ const struct {
     {"jobsub", submit},
     {"jobctrl", [](JsonCall* c) { return change(c, read_json<JobControl>(c->request)); }},
     {"jobmodify", [](JsonCall* c) { return change(c, read_job_change(c->request)); }},
+    {"jobchange", [](JsonCall* c) { return job_change(c, false); }},
+    {"jobchange_dryrun", [](JsonCall* c) { return job_change(c, true); }},
     {"queuectrl",
      [](JsonCall* c) { return change(c, read_queue_control(settled_queue(c->request))); }},
     {"hostctrl", [](JsonCall* c) { return change(c, read_json<HostControl>(c->request)); }},

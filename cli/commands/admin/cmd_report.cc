@@ -127,6 +127,7 @@ void register_report(Registry* registry) {
   add("-A,--account", &options.account, "LIST", "only these accounts and their sub-accounts");
   add("-u,--user", &options.user, "LIST", "only these users");
   add("-q,--queue", &options.queue, "LIST", "only these queues");
+  add("--tag", &options.tag, "KEY[=VALUE]", "only jobs with these tags, summed from the history");
   command.app->add_flag("--csv", options.csv, "print CSV for a spreadsheet");
 }
 

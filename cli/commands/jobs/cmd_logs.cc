@@ -6,22 +6,26 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "cli/commands/jobs/attempt_output.h"
+#include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/job_selection.h"
 #include "cli/commands/jobs/local_output.h"
 #include "cli/commands/jobs/output_tail.h"
+#include "cli/commands/jobs/sample_names.h"
+#include "cli/commands/jobs/tagged_jobs.h"
 #include "cli/commands/jobs/worker_output.h"
+#include "common/base/status_macros.h"
 #include "frontend/session/follower.h"
 #include "frontend/text/labels.h"
-#include "common/base/status_macros.h"
+#include "model/text/words.h"
 #include "model/types/attempt_numbers.h"
 #include "model/types/job_output.h"
-#include "model/text/words.h"
 
 namespace xce::cli {
 namespace {
 
 struct LogsOptions {
-  JobRef job;
+  std::optional<JobRef> job;
+  std::vector<std::string> tags;
   bool follow = false;
   bool error = false;
   std::optional<uint64_t> tail;  // lines
@@ -103,12 +107,19 @@ absl::Status show_output(Session& session, JobOutput& output, const Job& job,
   return print_all(read, offset);
 }
 
+// "20[3]", or "20[3] S12" if the task stands for a sample.
+std::string title_of(Session& session, const Job& task, SampleNames* samples) {
+  const std::string sample = samples->of(session, task);
+  return absl::StrCat(id_of(task), sample.empty() ? "" : " ", sample);
+}
+
 // The output of each task that has started, under its name.
 absl::StatusOr<int> show_tasks(Session& session, const std::vector<Job>& tasks,
                                const LogsOptions& options) {
   int code = kOk;
   bool any = false;
   GoneHosts gone;
+  SampleNames samples;
   JobOutput output(&session);
   for (const Job& task : tasks) {
     if (is_waiting(task.state) && task.starts != 0 && !has_output(task)) {
@@ -118,7 +129,7 @@ absl::StatusOr<int> show_tasks(Session& session, const std::vector<Job>& tasks,
     if (!has_output(task) && !failed_to_start(task)) continue;
     if (attempt_number(task) < options.attempt) continue;
     any = true;
-    print(absl::StrCat("==> ", id_of(task), " <==\n"));
+    print(absl::StrCat("==> ", title_of(session, task, &samples), " <==\n"));
     const absl::Status status = show_output(session, output, task, options, &gone);
     if (absl::IsUnavailable(status)) return status;
     if (status.ok()) continue;
@@ -133,7 +144,8 @@ absl::StatusOr<int> show_tasks(Session& session, const std::vector<Job>& tasks,
 absl::StatusOr<int> follow_output(Session& session, const Job& job, const LogsOptions& options) {
   JobOutput output(&session);
   const ReadOutput read = worker_output(output, job, options.stream(), {});
-  absl::StatusOr<uint64_t> start = first_offset(read, has_output(job) ? options.tail : std::nullopt);
+  absl::StatusOr<uint64_t> start =
+      first_offset(read, has_output(job) ? options.tail : std::nullopt);
   if (!start.ok() && is_waiting(job.state)) start = 0;  // the next attempt may run elsewhere
   ASSIGN_OR_RETURN(const uint64_t offset, start);
   ASSIGN_OR_RETURN(
@@ -146,21 +158,28 @@ absl::StatusOr<int> follow_output(Session& session, const Job& job, const LogsOp
 }
 
 // --tail applies to the tasks that have started before this command.
-absl::StatusOr<int> follow_tasks(Session& session, const std::vector<Resolved>& named,
-                                 const LogsOptions& options) {
+absl::StatusOr<int> follow_tasks(Session& session, const Connection& connection,
+                                 const std::vector<Resolved>& named, const LogsOptions& options) {
+  JobFilter group;
   std::set<JobId> only;
-  for (const Resolved& one : named)
-    if (!one.array) only.insert(one.id);
+  if (options.job) {
+    group.array_id = named[0].array ? named[0].id : named[0].array_id;
+    for (const Resolved& one : named)
+      if (!one.array) only.insert(one.id);
+  } else {
+    group.tags = options.tags;
+    group.user = kCaller;
+  }
+  SampleNames samples;
   ASSIGN_OR_RETURN(const int64_t begin_ms, session.now_ms());
   const auto reader_of = [&](JobOutput& output, const Job& task) {
     const auto offset = first_offset(worker_output(output, task, options.stream(), {}),
                                      task.start_ms < begin_ms ? options.tail : std::nullopt);
     OutputReader reader(task.id, options.stream(), 1, offset.value_or(0));
-    reader.set_label(id_of(task) + ": ");
+    reader.set_label(title_of(session, task, &samples) + ": ");
     return reader;
   };
-  RETURN_IF_ERROR(
-      follow_array(session, named[0].array ? named[0].id : named[0].array_id, only, reader_of));
+  RETURN_IF_ERROR(follow_group(session, for_caller(group, connection), only, reader_of));
   return kOk;
 }
 
@@ -168,10 +187,14 @@ absl::StatusOr<int> run_logs(const Context& context, const LogsOptions& options)
   if (options.follow && (options.selects() || options.attempt != 0))
     return absl::InvalidArgumentError(
         "--follow cannot be combined with --state, --cause or --attempt");
+  if (options.job.has_value() == !options.tags.empty())
+    return absl::InvalidArgumentError("specify either one job ID or --tag");
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
-  ASSIGN_OR_RETURN(const auto found, resolve_all(*session, {options.job}));
-  const bool several = found.size() > 1 || found[0].array;
-  if (several && options.follow) return follow_tasks(*session, found, options);
+  ASSIGN_OR_RETURN(const auto found,
+                   options.job ? resolve_all(*session, {*options.job})
+                               : resolve_tags(*session, context.connection, options.tags));
+  const bool several = !options.job || found.size() > 1 || found[0].array;
+  if (several && options.follow) return follow_tasks(*session, context.connection, found, options);
   ASSIGN_OR_RETURN(const auto jobs, records_of(*session, found, options.filter, options.causes));
   if (several || options.selects()) return show_tasks(*session, jobs, options);
   const std::string& id = found[0].text;
@@ -203,8 +226,9 @@ void register_logs(Registry* registry) {
       "  xce logs 20 --state failed --tail 5   the last lines of each failed task\n"
       "  xce logs 17 --attempt 2               only what the second attempt wrote",
       run_logs);
-  add_parsed(command.app, "ID", &options.job, parse_job_ref, "a job, an array, or tasks (17[3])", "")
-      ->required();
+  add_parsed(command.app, "ID", &options.job, parse_job_ref, "a job, an array, or tasks (17[3])",
+             "");
+  add_tag_option(command.app, &options.tags, "your jobs with this tag, instead of an ID");
   command.app->add_flag("-f,--follow", options.follow, "follow the output until the job ends");
   add_parsed(command.app, "-n,--tail", &options.tail, number<uint64_t>(0, INT32_MAX),
              "start with the last N lines", "N");

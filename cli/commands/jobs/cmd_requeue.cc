@@ -35,9 +35,8 @@ constexpr size_t kMaxPlanRows = 20;
 constexpr uint32_t kRequeueChanges =
     bit_of(JobChange::memory_mb) | bit_of(JobChange::memory_per_cpu_mb) |
     bit_of(JobChange::time_limit_s) | bit_of(JobChange::cpus) | bit_of(JobChange::gres) |
-    bit_of(JobChange::nodes) | bit_of(JobChange::tasks) | bit_of(JobChange::queue) |
-    bit_of(JobChange::features) | bit_of(JobChange::wanted_hosts) |
-    bit_of(JobChange::refused_hosts);
+    bit_of(JobChange::nodes) | bit_of(JobChange::tasks) | bit_of(JobChange::features) |
+    bit_of(JobChange::wanted_hosts) | bit_of(JobChange::refused_hosts);
 
 struct RequeueOptions {
   std::vector<JobRef> refs;
