@@ -138,6 +138,7 @@ func TestThePageSubmitsOnceWhileControllersDieAndChartsTheJob(t *testing.T) {
 		require.NoError(t, os.WriteFile(folder+"/usage.png", png, 0o644))
 	}
 	b.press("Kill")
+	b.shows("#proposal-warning", "Stopped while running")
 	b.until("!document.getElementById('proposal-do').click()")
 	b.shows("#job h2", "killed")
 	b.press("Requeue")

@@ -31,7 +31,7 @@ func newBalancer(t *testing.T, servers ...string) *balancer {
 			assert.NoError(t, err)
 			r.SetURL(target)
 			r.Out.Host = r.In.Host
-			if r.In.Method == http.MethodPost && len(lb.beforeChange) > 0 {
+			if r.In.Header.Get("Idempotency-Key") != "" && len(lb.beforeChange) > 0 {
 				(<-lb.beforeChange)()
 			}
 		},

@@ -55,6 +55,8 @@ var trials = []trial{
 	{"PATCH jobs/{id}", labManagers, 202, `jobs/$job {"memory_mb": 64}`, ""},
 	{"PATCH jobs/{id}", operators, 202, `jobs/$job {"priority": 5}`, ""},
 	{"POST jobs/{id}/{action}", labManagers, 202, "jobs/$job/kill", ""},
+	{"POST job-changes/dry-run", users, 200, `job-changes/dry-run {"action": "kill", "ids": [$own]}`, ""},
+	{"POST job-changes", labManagers, 202, `job-changes {"action": "kill", "ids": [$job]}`, ""},
 	{"POST jobs/{id}/checkpoint", administrators, 409, "jobs/$job/checkpoint?attempt=1&path=x", ""},
 	{"POST jobs/{id}/progress", administrators, 409, "jobs/$job/progress?attempt=1", ""},
 	{"DELETE arrays/{id}", labManagers, 202, "arrays/$array", ""},

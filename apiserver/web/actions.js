@@ -1,7 +1,6 @@
 // What can be done to jobs.
 import { make } from "./dom.js";
-import { propose } from "./proposal.js";
-import { arrayRequeueWarning, requeueWarning } from "./warnings.js";
+import { proposeJobChange } from "./job_change.js";
 
 export const VERBS = {
   hold: "Hold",
@@ -42,12 +41,11 @@ export const actions = (states, id, what, path, more) =>
             type: "button",
             class: action === "kill" && "danger",
             onclick: () =>
-              propose(
+              proposeJobChange(
                 `${VERBS[action]} ${what.title}?`,
                 [make("p", {}, what.touches), make("p", {}, OUTCOME[action])],
                 VERBS[action],
-                [{ name: `${id}`, path: `${path}/${id}/${action}` }],
-                action === "requeue" ? () => (path === "jobs" ? requeueWarning([id]) : arrayRequeueWarning(id)) : undefined,
+                () => [{ action, [path === "jobs" ? "ids" : "arrays"]: [id] }],
               ),
           },
           VERBS[action],

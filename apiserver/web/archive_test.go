@@ -31,16 +31,14 @@ func TestASearchCoversTheArchiveOrSaysThatItDoesNot(t *testing.T) {
 	p.picture("search")
 }
 
-func TestArchivedJobsAndArraysOfferNoRequeue(t *testing.T) {
+func TestAnArchivedJobIsRequeuedLikeAnyOther(t *testing.T) {
 	cluster := newMock(6, 0)
 	cluster.rows[20].Archived = true
-	cluster.add(row{Name: "past", User: "ann", State: "FAILED", ArrayID: ptr(525), ArrayIndex: ptr(0), End: &cluster.now, Archived: true})
 	p := browse(t, cluster, "?job=21", 1280, 900)
-	p.shows("#archived", "xce requeue --resubmit 21")
-	require.Empty(t, p.text("#job .actions"))
-	p.visit("?array=525")
-	p.shows("#archived", "xce requeue --resubmit 525")
-	require.Empty(t, p.text("#job .actions"))
+	p.press("Requeue")
+	p.click("#proposal-do")
+	p.shows("#changes", "done")
+	cluster.hasChanged(t, "requeue 21")
 }
 
 func TestAJobOrATaskIsOpenedByItsID(t *testing.T) {

@@ -3,10 +3,8 @@ import { actions } from "./actions.js";
 import { get } from "./api.js";
 import { failureTable, taskCharts, taskTable } from "./array_tasks.js";
 import { byId, make, show } from "./dom.js";
-import { archivedNote, isArchived } from "./job_ids.js";
-import { commandLine, facts, scriptOf } from "./parts.js";
-import { propose } from "./proposal.js";
-import { amountFields, requeueWith, resizeButton, warnOfRerun } from "./resize.js";
+import { commandLine, facts, scriptOf, tagLinks } from "./parts.js";
+import { proposeRerun, resizeButton } from "./resize.js";
 import { mayControl } from "./rights.js";
 import { sheetOf } from "./sheet.js";
 import { ago, asks, count, FAILED, indicesOf, kindOf, taskStates } from "./words.js";
@@ -47,15 +45,12 @@ function moveInGrid(event) {
 
 function requeueFailed(id, cells, all) {
   const ask = () =>
-    propose(
-      `Requeue ${all > cells.length ? `the first ${cells.length} of ` : ""}${count(all, "failed task")} of array ${id}?`,
-      [
-        make("p", {}, "The failed tasks start again from the beginning. The other tasks are not affected."),
-        amountFields(cells[0].job),
-      ],
+    proposeRerun(
+      `Requeue ${count(all, "failed task")} of array ${id}?`,
+      make("p", {}, "The failed tasks start again from the beginning. The other tasks are not affected."),
       "Requeue",
-      (form) => cells.map((cell) => requeueWith(`task ${cell.index}`, cell.id, cell.job, form)),
-      warnOfRerun(cells.map((cell) => cell.id), cells[0].job),
+      { arrays: [id], states: FAILED },
+      cells[0].job,
     );
   return make("button", { type: "button", onclick: ask }, "Requeue failed tasks");
 }
@@ -68,11 +63,8 @@ export async function refreshArray(id) {
       failedTasks > 0 && array.tasks > cells.length
         ? await cellsOf(id, `&state=${FAILED.join()}`)
         : cells.filter((cell) => FAILED.includes(cell.state));
-  // The task that ended last is archived last.
-  const last = array.end_time && cells.reduce((a, b) => (b.job.end_time > a.job.end_time ? b : a), cells[0]),
-    archived = last && array.tasks === cells.length && (await isArchived(last.job));
   if (!isShown(id)) return;
-  latest = { id, array, cells, first, failed, failedTasks, archived };
+  latest = { id, array, cells, first, failed, failedTasks };
   draw();
 }
 
@@ -85,7 +77,7 @@ function requestsOf(cells) {
 const isShown = (id) => new URLSearchParams(location.search).get("array") === String(id);
 
 function draw() {
-  const { id, array, cells, first, failed, failedTasks, archived } = latest;
+  const { id, array, cells, first, failed, failedTasks } = latest;
   if (!isShown(id)) return;
   const states = taskStates(array),
     sheet = sheetOf(first),
@@ -107,7 +99,7 @@ function draw() {
       { class: "story" },
       `${count(array.tasks, "task")}: ${states}${array.limit ? `; at most ${array.limit} run at once` : ""}`,
     ),
-    archived ? archivedNote(id) : mayControl(array.user, first?.account) && actions(
+    mayControl(array.user, first?.account) && actions(
       Object.keys(array.states),
       id,
       {
@@ -147,12 +139,12 @@ function draw() {
     taskCharts(cells),
     failureTable(array, failed, sheet, draw),
     failed.length > 0 &&
-      !archived &&
       mayControl(array.user, first?.account) &&
       make("p", { class: "actions" }, requeueFailed(id, failed, failedTasks)),
     facts([
       ["User", array.user],
       ["Queue", array.queue],
+      ["Tags", first && tagLinks(first)],
       ["Submitted", ago(array.submit_time)],
       ["Request per task", requestsOf(cells)],
       ["Command", !first?.script && commandLine(first?.args || [])],

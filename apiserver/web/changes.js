@@ -24,18 +24,10 @@ function keep() {
   store(CHANGES, open.length > 0 && open);
 }
 
-// Sends a request, and then those in its `rest`, until one of them fails.
-async function sendInOrder(change, at) {
-  const request = change.requests[at];
-  const sendOne = async (one, key) => {
-    const answer = await insist(change, one, key);
-    if (answer?.notices)
-      change.notices = [...new Set([...(change.notices ?? []), ...answer.notices])].slice(0, NOTICES_SHOWN + 1);
-    return answer;
-  };
-  let answer = await sendOne(request, at);
-  for (const [i, next] of (request.rest ?? []).entries())
-    if (answer) answer = await sendOne(next, `${at}-${i}`);
+async function sendOne(change, at) {
+  const answer = await insist(change, change.requests[at], at);
+  if (answer?.notices)
+    change.notices = [...new Set([...(change.notices ?? []), ...answer.notices])].slice(0, NOTICES_SHOWN + 1);
   return answer;
 }
 
@@ -81,7 +73,7 @@ async function send(change) {
     Array.from({ length: AT_ONCE }, async () => {
       while (next < change.requests.length) {
         const at = next++;
-        answer = await sendInOrder(change, at);
+        answer = await sendOne(change, at);
         if (change.stopped && !answer) break;
         ended.add(at);
         const before = change.done;
@@ -160,7 +152,7 @@ export async function startChange(title, requests, draft) {
   keep();
   showWork();
   await send(change);
-  return requests.length === 1 && !requests[0].rest && !change.unknown && !change.stopped && change.refused[0];
+  return requests.length === 1 && !change.unknown && !change.stopped && change.refused[0];
 }
 
 // Goes on with what a reload has interrupted. `after` hears of each change that has ended, with the last answer.

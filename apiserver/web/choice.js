@@ -2,14 +2,14 @@
 import { VERBS } from "./actions.js";
 import { get } from "./api.js";
 import { byId, make, show } from "./dom.js";
+import { proposeJobChange } from "./job_change.js";
 import { firstPages } from "./lists.js";
-import { propose } from "./proposal.js";
 import { mayControl } from "./rights.js";
-import { requeueWarning } from "./warnings.js";
 import { count, indicesOf, WAITING } from "./words.js";
 
 const MOST = 10000,
-  NAMED = 12;
+  NAMED = 12,
+  ROWS_AT_ONCE = 2000; // that the controllers take, except in a requeue
 const OFFERED = ["hold", "release", "requeue", "kill"];
 const chosen = new Map(); // by id of the job or array: { id, name, user, state, array, filter }
 let changed = () => {};
@@ -108,13 +108,13 @@ async function ask(action) {
     ),
     make("p", { class: "quiet" }, "Jobs that are submitted later are not affected."),
   ];
-  propose(`${VERBS[action]} ${count(rows.length, requeues ? "job" : "row")}?`, what, VERBS[action], () => {
-    chooseNone();
-    return rows.map((row) => ({
-      name: `${row.label ?? row.id}`,
-      path: `${row.array ? "arrays" : "jobs"}/${row.id}/${action}`,
-    }));
-  }, requeues ? () => requeueWarning(rows.map((row) => row.id)) : undefined);
+  const bodies = [];
+  for (let at = 0, size = requeues ? MOST : ROWS_AT_ONCE; at < rows.length; at += size) {
+    const idsOf = (array) => rows.slice(at, at + size).filter((row) => row.array === array).map((row) => row.id);
+    bodies.push({ action, ids: idsOf(false), arrays: idsOf(true) });
+  }
+  const title = `${VERBS[action]} ${count(rows.length, requeues ? "job" : "row")}?`;
+  proposeJobChange(title, what, VERBS[action], () => bodies, { onSend: chooseNone });
 }
 
 let filterOf = () => null; // what the address lists, when it is narrower than everything

@@ -42,6 +42,7 @@ const VIEWS = {
   pools: async () => (await load('./pools.js')).refreshPools(),
   services: async () => (await load('./services.js')).refreshServices(),
   tokens: async () => (await load('./tokens.js')).refreshTokens(),
+  tag: async (at) => (await load('./tag.js')).refreshTag(at),
   hosts: async () => Promise.all([(await load('./hosts.js')).refreshHosts(), showMaintenance()]),
   host: async (at) => (await load('./host.js')).refreshHost(at.get('host') || ''),
 };
@@ -52,7 +53,7 @@ async function read() {
     job = at.get("job"),
     array = at.get("array"),
     view = at.get("view");
-  const page = [job, array, view, view && at.get("host")].join();
+  const page = [job, array, view, view && at.get("host"), view && at.get("tag")].join();
   if (page !== state.page) {
     show(byId("job"));
     show(byId("job-details"));

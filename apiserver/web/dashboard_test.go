@@ -3,10 +3,12 @@ package web
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"os/user"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
@@ -119,29 +121,39 @@ func TestAnArrayIsAGridOfTasksThatOpen(t *testing.T) {
 // The primary dies while many jobs are killed, answers are lost, and the page is loaded anew: each job is killed once.
 func TestNoChangeIsLostOrDoneTwice(t *testing.T) {
 	cluster := newMock(6, 100)
+	failover, reloaded := false, false // guarded by the mock's lock
+	cluster.before = func(r *http.Request) {
+		if r.URL.Path == "/api/v1/job-changes" {
+			cluster.with(func() { cluster.down = failover || len(cluster.done) > 0 && !reloaded })
+		}
+	}
 	p := browse(t, cluster, "?user=eve&state=waiting", 1280, 900)
 	p.shows("#jobs", "many0")
 	p.click("#jobs input")
 	p.do(chromedp.Evaluate("[...document.querySelectorAll('#choice button')].find((one) => one.innerText === 'Select all matching').click()", nil))
 	p.shows("#choice", "101 rows selected")
-	cluster.with(func() { cluster.add(row{Name: "late", User: "eve", State: "PENDING"}); cluster.down = true })
+	cluster.with(func() { cluster.add(row{Name: "late", User: "eve", State: "PENDING"}) })
 	p.do(chromedp.Evaluate("[...document.querySelectorAll('#choice button')].find((one) => one.innerText === 'Kill').click()", nil))
 	p.shows("#proposal", "101 jobs, owned by eve")
+	p.shows("#proposal-warning", "and 95 more")
 	p.picture("kill")
 	p.axe()
+	cluster.with(func() { failover = true })
 	p.click("#proposal-do")
 	p.shows("#changes", "retrying until there is a response")
 	p.shows("#age", "old: the controllers do not answer")
 	p.picture("failover")
-	cluster.with(func() { cluster.down, cluster.lose = false, 20 })
-	p.shows("#changes", "of 101")
+	cluster.with(func() { failover, cluster.lose = false, 1 })
+	require.Eventually(t, func() (applied bool) {
+		cluster.with(func() { applied = len(cluster.done) > 0 })
+		return applied
+	}, time.Minute, 10*time.Millisecond)
 	p.do(chromedp.Reload())
+	cluster.with(func() { reloaded = true })
 	p.shows("#changes", "done")
 	cluster.with(func() {
-		require.Len(t, cluster.done, 101)
-		for path, times := range cluster.done {
-			require.Equal(t, 1, times, path)
-		}
+		require.Equal(t, map[string]int{"job-changes": 1}, cluster.done)
+		require.Equal(t, 101, cluster.count("KILLED"))
 		require.Equal(t, "PENDING", cluster.rows[len(cluster.rows)-1].State, "what came later is not touched")
 	})
 	p.shows("#jobs", "late")

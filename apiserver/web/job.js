@@ -4,11 +4,10 @@ import { actions } from "./actions.js";
 import { attemptTable, timeline } from "./attempts.js";
 import { byId, make, show } from "./dom.js";
 import { gpuChart, idleGpuWarning } from "./job_gpus.js";
-import { archivedNote, isArchived } from "./job_ids.js";
 import { stepTable, usageByHost, usageSummary } from "./job_usage.js";
 import { outlookOf } from "./outlook.js";
 import { refreshOutput } from "./output.js";
-import { badge, commandLine, facts, hostLinks, scriptOf, table } from "./parts.js";
+import { badge, commandLine, facts, hostLinks, scriptOf, table, tagLinks } from "./parts.js";
 import { figure, round } from "./plot.js";
 import { resizeButton } from "./resize.js";
 import { mayControl } from "./rights.js";
@@ -166,6 +165,7 @@ const details = (job) =>
     ["Row", rowOf(job)],
     ["User", job.user],
     ["Queue", queuesOf(job)],
+    ["Tags", tagLinks(job)],
     ["Request", asks(job)],
     ["Time limit", job.time_limit_s > 0 && span(job.time_limit_s * 1000)],
     ["Hosts", job.hosts.length > 0 && hostLinks(job.hosts)],
@@ -210,8 +210,7 @@ function assignedGpus(job) {
 
 export async function refreshJob(id) {
   const job = await get(`jobs/${id}`);
-  const [archived, array, before, { planned, why }, moved, charts, page] = await Promise.all([
-    isArchived(job),
+  const [array, before, { planned, why }, moved, charts, page] = await Promise.all([
     wholeArray(job, id),
     dependencies(job),
     outlookOf(job),
@@ -238,7 +237,7 @@ export async function refreshJob(id) {
     ),
     idleGpuWarning(job) ?? make("p", { class: "story" }, story(job)),
     planned,
-    archived ? archivedNote(id) : mayControl(job.user, job.account) && actions(
+    mayControl(job.user, job.account) && actions(
       [job.state],
       id,
       {

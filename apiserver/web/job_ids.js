@@ -1,10 +1,6 @@
-// Finds jobs by the names that the commands use, and finds out whether they are archived.
-import { get } from "./api.js";
-import { make } from "./dom.js";
+// Finds jobs by the names that the commands use.
 import { firstPages } from "./lists.js";
 import { indicesOf } from "./words.js";
-
-/** @typedef {import("./parts.js").Resource} Resource */
 
 const PAGES = 100;
 
@@ -23,23 +19,3 @@ export async function idOf(text) {
   }
   throw notFound(`there is no task ${id}_${index}`);
 }
-
-/**
- * A job does not say so itself. A list that names no job or array omits archived jobs, so this
- * checks whether such a list has the job.
- * @param {Resource} job
- */
-export async function isArchived({ id, end_time }) {
-  if (!end_time) return false;
-  const { jobs } = await get(`jobs?order=desc&page_token=desc-${id + 1}&limit=1&fields=id,tasks`);
-  return !jobs.some((/** @type {Resource} */ row) => id < row.id + Math.max(1, row.tasks));
-}
-
-/** Stands in place of the buttons. @param {number} id Of a job or an array. */
-export const archivedNote = (id) =>
-  make(
-    "p",
-    { id: "archived", class: "quiet" },
-    "It is archived, and cannot be requeued. To run a copy, use ",
-    make("code", {}, `xce requeue --resubmit ${id}`),
-  );

@@ -15,7 +15,7 @@ const PARTS = {
   failed: FAILED,
   killed: ["KILLED"],
 };
-const FILTERS = ["user", "queue", "name", "name_contains", "account", "host"];
+const FILTERS = ["user", "queue", "name", "name_contains", "account", "host", "tag"];
 export const PHONE = matchMedia("(max-width: 700px)"); // as in the style sheet
 export const CHOICES = ["state", "sort", "from", "to", ...FILTERS];
 
@@ -138,7 +138,7 @@ export async function readJobs(address) {
       part,
       ...found,
       total: archived ? 0 : found.total, // of the archive, only this page is counted
-      omitsArchive: alone && !archived && ended.some(Boolean),
+      omitsArchive: alone && !archived && !address.get("tag") && ended.some(Boolean),
       rows: alone ? found.rows : found.rows.slice(0, rows),
       more: !alone && (found.token !== null || found.rows.length > rows),
     });

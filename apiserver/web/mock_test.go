@@ -60,6 +60,7 @@ type row struct {
 	GPUFraction  float64        `json:"gpu_fraction"`
 	Env          []string       `json:"env"`
 	Reservation  string         `json:"reservation"`
+	Tags         object         `json:"tags"`
 	Archived     bool           `json:"-"`
 }
 
@@ -85,8 +86,8 @@ type mock struct {
 
 	endsLate bool // a full last page has a token, as it has in a search of a real cluster
 
-	changes []string         // the path and body of each change that was carried out
-	refused map[string]fault // the answers to changes, by path
+	changes []string // the path and body of each change that was carried out
+	deeds   []string // what was done to each job
 
 	before func(*http.Request) // is called for each request, without the lock
 }
@@ -188,7 +189,10 @@ func (m *mock) list(q map[string][]string, history bool) any {
 	states := strings.ToUpper(get("state"))
 	var found []*row
 	for _, r := range m.rows {
-		if r.Archived && !history && get("id") == "" && get("array_id") == "" {
+		if r.Archived && !history && get("id") == "" && get("array_id") == "" && get("tag") == "" {
+			continue
+		}
+		if get("tag") != "" && !r.hasTag(get("tag")) {
 			continue
 		}
 		if get("steps") == "none" && r.StepOf != 0 || get("step_of") != "" && get("step_of") != strconv.Itoa(r.StepOf) {
@@ -338,8 +342,8 @@ func (m *mock) change(path string, body map[string]any) any {
 	m.changes = append(m.changes, path+" "+string(text))
 	parts := strings.Split(path, "/")
 	switch {
-	case len(parts) == 2:
-		return map[string]any{"id": parts[1], "action": "modify"}
+	case path == "job-changes":
+		return m.changeJobs(body)
 	case path == "jobs":
 		r := m.add(row{Name: fmt.Sprint(body["name"]), User: "ann", State: "PENDING", Reason: "waits for 1 CPU"})
 		return map[string]any{"id": r.ID, "array_id": nil, "count": 1, "existing": false}
@@ -351,25 +355,7 @@ func (m *mock) change(path string, body map[string]any) any {
 		}
 		return map[string]any{"name": parts[1], "action": parts[2]}
 	}
-	id, _ := strconv.Atoi(parts[1])
-	for _, r := range m.rows {
-		if r.ID != id && (parts[0] != "arrays" || r.ArrayID == nil || *r.ArrayID != id) || r.End != nil {
-			continue
-		}
-		r.ModifyIndex = m.index
-		switch parts[2] {
-		case "kill":
-			r.State, r.End, r.Reason = "KILLED", ptr(time.Now().UTC()), "killed by ann"
-			if r.Name == "many15" {
-				return map[string]any{"id": id, "action": "kill", "notices": []string{"its series has ended"}}
-			}
-		case "hold":
-			r.State, r.Reason = "HELD", "held by ann"
-		case "release":
-			r.State, r.Reason = "PENDING", ""
-		}
-	}
-	return map[string]any{"id": id, "action": parts[2]}
+	return map[string]any{"name": parts[1], "action": parts[len(parts)-1]}
 }
 
 // parse stands in for the server's parser. It knows a few options and lines.
@@ -425,6 +411,10 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		answer = m.more[path]
 	case m.down:
 		answer = fault{503, "E_XCE_NOT_READY", "the controllers do not answer"}
+	case path == "job-changes/dry-run":
+		body := object{}
+		_ = json.NewDecoder(r.Body).Decode(&body)
+		answer = m.preview(body)
 	case strings.HasSuffix(path, "/estimates"):
 		at := func(minutes time.Duration) time.Time { return time.Now().Add(minutes * time.Minute) }
 		answer = map[string]any{"estimates": []map[string]time.Time{{"time": at(-9), "start_time": at(5)}, {"time": at(-4), "start_time": at(35)}}}
@@ -446,8 +436,6 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		answer = m.read(path, r.URL.Query())
 	case len(m.faults) > 0:
 		answer, m.faults = m.faults[0], m.faults[1:]
-	case m.refused[path].status != 0:
-		answer = m.refused[path]
 	case m.keys[key] != nil:
 		answer = m.keys[key]
 	default:

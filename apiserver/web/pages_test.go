@@ -308,5 +308,5 @@ func TestOnlyTheFailedTasksOfAnArrayAreRequeued(t *testing.T) {
 	p.press("Requeue failed tasks")
 	p.click("#proposal-do")
 	p.shows("#changes", "done")
-	cluster.with(func() { require.Equal(t, map[string]int{"jobs/27/requeue": 1}, cluster.done) })
+	cluster.hasChanged(t, "requeue 27")
 }

@@ -36,6 +36,15 @@ export const dateTime = (time) =>
 export const level = (fraction) =>
   make("span", { class: "level", style: { "--use": Math.min(1, fraction || 0) } });
 
+/** Links to the pages of a job's tags; null if it has none. @param {Resource} job @returns {View} */
+export function tagLinks({ tags, user }) {
+  const links = Object.entries(tags ?? {}).map(([key, value]) => {
+    const tag = value ? `${key}=${value}` : key;
+    return [make("a", { href: `?${new URLSearchParams({ view: "tag", tag, user })}` }, tag), " "];
+  });
+  return links.length > 0 ? links : null;
+}
+
 /** A list of names and values, without the empty ones. @param {[string, View][]} rows @returns {View} */
 export const facts = (rows) =>
   make(

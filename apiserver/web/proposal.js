@@ -32,8 +32,10 @@ function saveDraft(title) {
  * @param {Requests | ((form: FormData) => Requests | Promise<Requests>)} requests Null keeps the
  * dialog open.
  * @param {Warn} [warn]
+ * @param {() => boolean} [isMild] Whether the last warning only repeats what the user has asked for.
+ * It then needs no second confirmation, unless it replaces another one.
  */
-export function propose(title, what, button, requests, warn = async () => "") {
+export function propose(title, what, button, requests, warn = async () => "", isMild = () => false) {
   let shown = "",
     newest = 0,
     timer = 0;
@@ -57,7 +59,7 @@ export function propose(title, what, button, requests, warn = async () => "") {
     // Meanwhile, a second click may have sent it, or the user may have left the dialog.
     const isWanted = () => dialog.open && isCurrent();
     if (!isWanted()) return;
-    if (warning && warning !== seen)
+    if (warning && warning !== seen && (seen || !isMild()))
       return showIn("proposal-problem", "Nothing was sent. Confirm again to accept this.");
     const made = await (typeof requests === "function" ? requests(data) : requests);
     if (!made || !isWanted()) return;

@@ -35,16 +35,16 @@ func TestARequeueFromTheListRunsOnlyTheTasksThatWereListed(t *testing.T) {
 	p.shows("#proposal[open]", "sweep 23_4")
 	p.click("#proposal-do")
 	p.shows("#changes", "done")
-	cluster.with(func() { require.Equal(t, map[string]int{"jobs/27/requeue": 1}, cluster.done) })
+	cluster.hasChanged(t, "requeue 27")
 }
 
 func TestARequeueStopsIfTheJobHasCompletedMeanwhile(t *testing.T) {
 	cluster := newMock(6, 0)
 	p := browse(t, cluster, "?job=22", 1280, 900)
 	p.press("Requeue")
-	p.shows("#proposal-warning", "The job loses its progress.")
+	p.shows("#proposal-warning", "losing progress: <b>align</b> 22.")
 	cluster.with(func() { cluster.rows[21].State = "COMPLETED" })
-	p.confirmsOnlyAfter("The job has completed, and runs again.")
+	p.confirmsOnlyAfter("Run again, although completed: <b>align</b> 22.")
 }
 
 func TestATimeLimitThatEndsARunningJobNeedsASecondConfirmation(t *testing.T) {
@@ -52,8 +52,8 @@ func TestATimeLimitThatEndsARunningJobNeedsASecondConfirmation(t *testing.T) {
 	p.press("Change")
 	p.shows("#proposal", "The job has run for 25 min")
 	p.script("document.querySelector('#proposal [name=time_limit_s]').value = 10")
-	p.confirmsOnlyAfter("This ends the job, which has already run for more than 10 min.")
-	p.cluster.with(func() { require.Equal(t, []string{`jobs/22 {"time_limit_s":600}`}, p.cluster.changes) })
+	p.confirmsOnlyAfter("Ended at once, for having run longer than that: <b>align</b> 22.")
+	p.cluster.hasChanged(t, `modify 22 {"time_limit_s":600}`)
 }
 
 func TestADrainDoesNotEraseAReasonThatCameMeanwhile(t *testing.T) {

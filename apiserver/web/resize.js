@@ -1,8 +1,8 @@
 // Changing what a job requests, and running a finished job again with other resources.
 import { make } from "./dom.js";
+import { proposeJobChange } from "./job_change.js";
 import { totalsOf } from "./job_usage.js";
-import { propose } from "./proposal.js";
-import { fitWarning, requeueWarning, timeLimitWarning } from "./warnings.js";
+import { fitWarning } from "./warnings.js";
 import { gpusOf, isGpu, kindOf, queuesOf, span } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
@@ -61,7 +61,7 @@ const changeable = (job, isRunning = false) =>
     : Object.keys(FIELDS).filter((name) => FIELDS[name].suits?.(job) ?? true);
 
 /** Empty fields that show the job's values as hints. @param {Resource} job */
-export const amountFields = (job, isRunning = false) =>
+const amountFields = (job, isRunning = false) =>
   make(
     "div",
     { class: "fields" },
@@ -77,7 +77,7 @@ export const amountFields = (job, isRunning = false) =>
     }),
   );
 
-/** Returns the body of a PATCH, or null if the form changes nothing. @param {Resource} job @param {FormData} form */
+/** Returns the new values, or null if the form changes nothing. @param {Resource} job @param {FormData} form */
 function changeOf(job, form) {
   const given = Object.entries(FIELDS).flatMap(([name, { read }]) => {
     const text = String(form.get(name) ?? "").trim();
@@ -92,28 +92,17 @@ const warnOfSize = (job) => async (form) => {
   return change && !job.parts?.length ? fitWarning({ ...job, ...change }) : "";
 };
 
-/** @param {number[]} ids @param {Resource} job @returns {import("./proposal.js").Warn} */
-export const warnOfRerun = (ids, job) => async (form) =>
-  (await Promise.all([requeueWarning(ids), warnOfSize(job)(form)])).join(" ").trim();
-
 /**
- * The request that requeues a finished job with the form's changes. The job is held until it has
- * them, so that it cannot start with the old values.
- * @param {string} name @param {number} id @param {Resource} job @param {FormData} form
+ * Asks whether to run finished jobs again, with the resources that the user enters.
+ * @param {string} title @param {import("./parts.js").View} what @param {string} button
+ * @param {Resource} selection Of a request to /job-changes. @param {Resource} job One of them.
  */
-export function requeueWith(name, id, job, form) {
-  const body = changeOf(job, form);
-  if (!body) return { name, path: `jobs/${id}/requeue` };
-  const rest = [
-    {
-      name: `${name} is requeued but held, and its change failed`,
-      path: `jobs/${id}`,
-      method: "PATCH",
-      body,
-    },
-    { name: `${name} is changed but held, and its release failed`, path: `jobs/${id}/release` },
+export function proposeRerun(title, what, button, selection, job) {
+  /** @param {FormData} form */
+  const bodies = (form) => [
+    { action: "requeue", ...selection, changes: changeOf(job, form) ?? undefined },
   ];
-  return { name, path: `jobs/${id}/requeue_hold`, rest };
+  proposeJobChange(title, [what, amountFields(job)], button, bodies, { warn: warnOfSize(job) });
 }
 
 /**
@@ -124,36 +113,23 @@ export function resizeButton(job, state, path, id) {
   const what = `${path === "jobs" ? "job" : "array"} ${id}`,
     ended = !["waiting", "running"].includes(kindOf(state));
   if (job.step_of || (ended && path === "arrays")) return null;
-  const rerun = () =>
-    propose(
-      `Run ${what} again?`,
-      amountFields(job),
-      "Run again",
-      (/** @type {FormData} */ form) => [requeueWith(what, id, job, form)],
-      warnOfRerun([id], job),
-    );
+  const rerun = () => proposeRerun(`Run ${what} again?`, null, "Run again", { ids: [id] }, job);
   const isRunning = kindOf(state) === "running";
   const scope =
     path === "arrays"
       ? "This changes the waiting tasks, and also the running ones if you set only the time limit."
       : isRunning &&
         `The job has run for ${span(totalsOf(job).wall)}, which counts against its limit.`;
-  /** @type {import("./proposal.js").Warn} */
-  const warn = async (form) =>
-    (await timeLimitWarning(
-      `${path === "jobs" ? "id" : "array_id"}=${id}`,
-      changeOf(job, form)?.time_limit_s,
-    )) || (isRunning ? "" : warnOfSize(job)(form));
   const change = () =>
-    propose(
+    proposeJobChange(
       `Change ${what}?`,
       [scope && make("p", {}, scope), amountFields(job, isRunning)],
       "Change",
-      (/** @type {FormData} */ form) => {
-        const body = changeOf(job, form);
-        return body ? [{ name: what, path: `${path}/${id}`, method: "PATCH", body }] : [];
+      (form) => {
+        const changes = changeOf(job, form);
+        return changes ? [{ action: "modify", [path === "jobs" ? "ids" : "arrays"]: [id], changes }] : [];
       },
-      warn,
+      { warn: isRunning ? undefined : warnOfSize(job) },
     );
   const text = ended ? "Run again with more" : "Change";
   return make("button", { type: "button", onclick: ended ? rerun : change }, text);

@@ -107,7 +107,7 @@ func TestAWaitingJobIsChanged(t *testing.T) {
 	p.axe()
 	p.click("#proposal-do")
 	p.shows("#changes", "done")
-	cluster.with(func() { require.Equal(t, []string{`jobs/524 {"cpus":64}`}, cluster.changes) })
+	cluster.hasChanged(t, `modify 524 {"cpus":64}`)
 }
 
 func TestChangeOffersEachOptionThatTheAdviceNames(t *testing.T) {
@@ -122,8 +122,7 @@ func TestChangeOffersEachOptionThatTheAdviceNames(t *testing.T) {
 	p.picture("change")
 	p.click("#proposal-do")
 	p.shows("#changes", "done")
-	want := []string{`jobs/525 {"gres":{"gpu:a100":2,"scratch":1},"nodes":1,"queue":"gpu"}`}
-	cluster.with(func() { require.Equal(t, want, cluster.changes) })
+	cluster.hasChanged(t, `modify 525 {"gres":{"gpu:a100":2,"scratch":1},"nodes":1,"queue":"gpu"}`)
 }
 
 func TestAJobRunsAgainOnlyOnceItHasMoreMemoryAndTime(t *testing.T) {
@@ -136,20 +135,7 @@ func TestAJobRunsAgainOnlyOnceItHasMoreMemoryAndTime(t *testing.T) {
 	p.picture("run-again")
 	p.click("#proposal-do")
 	p.shows("#changes", "done")
-	want := []string{"jobs/21/requeue_hold {}", `jobs/21 {"memory_mb":1536,"time_limit_s":5400}`, "jobs/21/release {}"}
-	cluster.with(func() { require.Equal(t, want, cluster.changes) })
-}
-
-func TestATaskWhoseChangeIsRefusedStaysHeld(t *testing.T) {
-	cluster := newMock(6, 0)
-	cluster.refused = map[string]fault{"jobs/27": {400, "E_XCE_INVALID", "no host has that much memory"}}
-	p := browse(t, cluster, "?array=23", 1400, 900)
-	p.press("Requeue failed tasks")
-	p.fill("memory_mb", "9000")
-	p.click("#proposal-do")
-	p.shows("#changes", "task 4 is requeued but held, and its change failed: no host has that much memory")
-	p.shows("#changes", "1 refusal")
-	cluster.with(func() { require.Equal(t, []string{"jobs/27/requeue_hold {}"}, cluster.changes) })
+	cluster.hasChanged(t, `requeue 21 {"memory_mb":1536,"time_limit_s":5400}`)
 }
 
 func TestAPhoneShowsTheUsersJobsFirst(t *testing.T) {

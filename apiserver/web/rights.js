@@ -11,6 +11,9 @@ export function setWho(person) {
 }
 export const ownName = () => who?.user;
 export const ownHome = () => who?.home;
+/** What a login shell would set; nothing if the server does not know the user's home. */
+export const loginVariables = () =>
+  ownHome() ? { HOME: ownHome(), USER: ownName(), LOGNAME: ownName() } : {};
 export const ownToken = () => who?.token_id;
 export const hidesJobs = () => Boolean(who?.hidden?.includes("jobs"));
 /** @param {string} noun */

@@ -3,7 +3,7 @@ import { ask } from "./api.js";
 import { byId, make, show } from "./dom.js";
 import { dryRun } from "./outlook.js";
 import { propose } from "./proposal.js";
-import { ownHome, ownName } from "./rights.js";
+import { loginVariables, ownHome } from "./rights.js";
 import { asks, count, span } from "./words.js";
 
 const TYPING_MS = 250;
@@ -21,7 +21,7 @@ const field = (words, name, more = {}) =>
 function atHome(job) {
   if (!ownHome()) return job;
   const env = job.env ?? [],
-    login = Object.entries({ HOME: ownHome(), USER: ownName(), LOGNAME: ownName() })
+    login = Object.entries(loginVariables())
       .filter(([name]) => !env.some((one) => one.startsWith(`${name}=`)))
       .map(([name, value]) => `${name}=${value}`);
   return { work_dir: ownHome(), ...job, env: [...login, ...env] };

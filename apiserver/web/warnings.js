@@ -2,51 +2,13 @@
 // Each function returns a warning, or "". A dialog stays open if the text has changed, so a text
 // has no figure that changes all the time.
 import { ask, get } from "./api.js";
-import { totalsOf } from "./job_usage.js";
 import { firstPages } from "./lists.js";
-import { count, kindOf, LIVE, span, WAITING } from "./words.js";
+import { count, kindOf, LIVE, WAITING } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
-const IDS_AT_ONCE = 500,
-  PAGES = 10,
+const PAGES = 10,
   MAX_NAMED = 5;
-
-/** @param {number[]} ids */
-export async function requeueWarning(ids) {
-  const states = [];
-  for (let at = 0; at < ids.length; at += IDS_AT_ONCE) {
-    const batch = ids.slice(at, at + IDS_AT_ONCE);
-    for (const job of (await get(`jobs?id=${batch}&limit=1000&fields=id,state`)).jobs)
-      states.push(job.state);
-  }
-  return aboutRequeue(states, ids.length > 1);
-}
-
-/** @param {number} id */
-export const arrayRequeueWarning = async (id) =>
-  aboutRequeue(Object.keys((await get(`arrays/${id}`)).states), true);
-
-/** @param {string[]} states @param {boolean} some Whether there are several jobs. */
-function aboutRequeue(states, some) {
-  const kinds = new Set(states.map(kindOf));
-  return [
-    kinds.has("running") && `${some ? "Running jobs lose their" : "The job loses its"} progress.`,
-    kinds.has("done") &&
-      `${some ? "Completed jobs run" : "The job has completed, and runs"} again.`,
-  ]
-    .filter(Boolean)
-    .join(" ");
-}
-
-/** @param {string} filter Such as "array_id=7". @param {number | undefined} limitS */
-export async function timeLimitWarning(filter, limitS) {
-  if (!limitS) return "";
-  const { jobs } = await get(`jobs?${filter}&state=${LIVE}&steps=none&limit=1000`);
-  if (!jobs.some((/** @type {Resource} */ job) => totalsOf(job).wall >= limitS * 1000)) return "";
-  const who = filter.startsWith("array") ? "tasks that have" : "the job, which has";
-  return `This ends ${who} already run for more than ${span(limitS * 1000)}.`;
-}
 
 /** From a dry run of a job with the same resources. @param {Resource} job */
 export async function fitWarning({ queue, nodes, cpus, memory_mb, gres }) {
