@@ -170,6 +170,18 @@ class ClientTest(ClusterTest):
         self.client.cancel(array)
         self.assertEqual(self.client.jobs("active", array_id=array), [])
 
+    def test_a_tagged_pipeline_is_requeued_as_a_unit(self):
+        tags = {"run": "repair"}
+        first = self.client.submit(["sh", "-c", "exit $XCE_ARRAY_INDEX"], array="0-1", tags=tags)
+        second = self.client.submit(["true"], afterok=first, tags=tags)
+        self.assertEqual(self.client.wait(second, TIMEOUT_S).state, "KILLED")
+        self.assertRaisesRegex(xce.Error, "needs job", self.client.requeue, second)
+        self.assertEqual(self.client.requeue(first, failed=True, args=["true"], memory="9M"), 2)
+        self.assertEqual(self.client.wait(second, TIMEOUT_S).state, "COMPLETED")
+        self.assertEqual(self.client.job(first + 1).memory_mb, 9)
+        self.assertEqual(self.client.requeue(tags=tags, failed=True), 0)
+        self.assertEqual([job.tags for job in self.client.jobs(tags={"run": None})], [tags] * 3)
+
     def test_without_a_cluster_the_error_ends_with_advice(self):
         [address] = free_addresses(1)
         done = self.cluster.python("import xce; xce.Client()", XCE_MASTERS=address)

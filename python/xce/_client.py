@@ -11,13 +11,13 @@ import queue
 import time
 import uuid
 import weakref
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Literal
 
-from xce import _arrays
+from xce import _arrays, _requeue
 from xce._connection import Connection, connect, is_transient
 from xce._errors import Error
-from xce._job_info import RUNNING, JobInfo, State, job_info
+from xce._job_info import ENDED, RUNNING, JobInfo, State, job_info
 from xce._outlook import Outlook, outlook
 from xce._service import Service, service
 from xce._watcher import Watcher
@@ -84,6 +84,7 @@ class Client:
         submitted_since: datetime.date | None = None,
         submitted_until: datetime.date | None = None,
         array_id: int | None = None,
+        tags: Mapping[str, str | None] | None = None,
         history: bool = False,
         limit: int | None = None,
     ) -> list[JobInfo]:
@@ -91,12 +92,13 @@ class Client:
 
         With `history`, lists all finished jobs instead, newest first. `name_contains` ignores
         case. A date means its first moment, and a time without a zone is local. A job that was
-        submitted exactly at `submitted_until` does not match.
+        submitted exactly at `submitted_until` does not match. A tag's value None matches any.
         """
         filters = {
             **{"user": user, "queue": queue, "host": host, "name": name, "array_id": array_id},
             "name_contains": name_contains,
             "account": account,
+            "tags": _requeue.tag_filter(tags) if tags else None,
             "submitted_since_time": _timestamp(submitted_since),
             "submitted_until_time": _timestamp(submitted_until),
         }
@@ -158,6 +160,42 @@ class Client:
             arrays = {row["array_id"] for row in rows} & set(job_ids)
         self._connection.kill(sorted(arrays), self._timeout_s, whole_array=True)
         self._connection.kill([each for each in job_ids if each not in arrays], self._timeout_s)
+
+    def requeue(
+        self,
+        *job_ids: int,
+        tags: Mapping[str, str | None] | None = None,
+        failed: bool = False,
+        downstream: bool = True,
+        args: _settings.Command | None = None,
+        env: Mapping[str, str] | None = None,
+        **resources: Any,
+    ) -> int:
+        """Runs jobs, arrays or the caller's jobs with these tags again, as `xce requeue` does.
+
+        Returns the number of requeued jobs, including the downstream ones.
+        """
+        from xce import _settings  # this loads the executor, which queries do not need
+
+        rows = self._connection.rows_of(job_ids, self._timeout_s)
+        arrays = {row["array_id"] for row in rows} & set(job_ids)
+        request = {
+            "action": "requeue",
+            "ids": [each for each in job_ids if each not in arrays],
+            "arrays": sorted(arrays),
+            "tags": _requeue.tag_filter(tags or {}),
+            "states": [state for state in ENDED if failed and state != "COMPLETED"],
+            "downstream": downstream,
+            "env": dict(env or {}),
+            "archived_env": _settings.environment(),
+        }
+        if not job_ids:
+            request["user"] = self._connection.call("access", self._timeout_s)["user"]
+        if args is not None:
+            request["args"] = _settings.command_words(args)
+        if resources:
+            request["changes"] = _settings.merge({}, resources)
+        return _requeue.requeue(self._connection, self._timeout_s, request)
 
     def output(
         self,

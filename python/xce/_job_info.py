@@ -64,6 +64,10 @@ class JobInfo:
         return [dict(part) for part in self.fields.get("parts") or ()]
 
     @property
+    def tags(self) -> dict[str, str]:
+        return dict(self.fields.get("tags") or {})
+
+    @property
     def ended(self) -> bool:
         return self.state in ENDED
 

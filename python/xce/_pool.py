@@ -37,7 +37,7 @@ from xce._workspace import Workspace, remove
 _SHAREABLE = frozenset(
     """account all_memory array_limit comment cpus env exclusive features gpu_fraction gres licenses
     memory_mb memory_per_cpu_mb name nodes priority qos queue refused_hosts requeue reservation
-    resource_limits time_limit_s umask wait_for_hosts wanted_hosts work_dir""".split()
+    resource_limits tags time_limit_s umask wait_for_hosts wanted_hosts work_dir""".split()
 )
 # A job takes calls only in this first part of its time limit, so each call has the rest.
 _OPEN_SHARE = 0.1
