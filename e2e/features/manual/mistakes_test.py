@@ -265,26 +265,24 @@ class MistakesTest(messages_test.ShellTest):
         job = self.submit("--array 1-2 --env A=b fix.sh arg")
         self.sh(f"xce wait {job}", succeeds=False)
         script.write_text('#!/bin/sh\necho "$XCE_ARRAY_INDEX $A $1"\n')
-        (copy,) = self.json_of(f"requeue {job} --state failed --script fix.sh")["resubmitted"]
-        self.assertEqual(copy["copy_of"], f"{job}[2]")
-        self.assertEqual(
-            self.sh(f"xce wait --quiet {copy['id']}; xce logs {copy['id']}_2"), "2 b arg\n"
-        )
+        self.assertEqual(self.json_of(f"requeue {job} --failed --script fix.sh")["changed"], 1)
+        self.assertEqual(self.sh(f"xce wait --quiet {job}; xce logs {job}_2"), "2 b arg\n")
         script.write_text("#!/bin/sh\n#XCE --cpus 2\n")
-        self.assertIn("keeps the options", self.sh(f"xce requeue {job}_1 --script fix.sh"))
-        for options, message in {"--hold": "only finished jobs", "--wait": "no script"}.items():
-            other = self.submit(f"{options} -- true")
+        self.assertIn("keeps its options", self.sh(f"xce requeue {job}_1 --script fix.sh"))
+        refusals = {"--hold fix.sh": "only a finished job", "--wait -- true": "no script"}
+        for options, message in refusals.items():
+            other = self.submit(options)
             self.assertIn(message, self.sh(f"xce requeue {other} --script fix.sh", succeeds=False))
 
-    def test_an_administrator_does_not_become_the_owner_of_a_copy(self) -> None:
+    def test_an_administrators_requeue_keeps_the_owner_and_leaks_no_environment(self) -> None:
         body = json.dumps({"user": "daemon", "hold": True, "script": "#!/bin/sh\n"})
         headers = '-H "Authorization: Bearer $(xce login)" -H "Content-Type: application/json"'
         job = json.loads(self.sh(f"curl -sSf {headers} -d '{body}' $API/api/v1/jobs"))["id"]
         self.sh(f"xce kill {job}")
         self.assertEqual(self.json_of(f"job {job}")["user"], "daemon")
         (self.home / "other.sh").write_text("#!/bin/sh\ntrue\n")
-        said = self.sh(f"xce requeue --hold {job} --script other.sh", succeeds=False)
-        self.assertIn("belongs to daemon", said)
+        self.sh(f"xce requeue --hold {job} --script other.sh; xce kill {job}")
+        self.assertEqual(self.json_of(f"job {job}")["user"], "daemon")
         # The controllers keep 64 MiB of finished jobs, and archive some older ones at each write.
         filler = base64.b64encode(random.Random(1).randbytes(750_000))
         (self.home / "large.sh").write_bytes(b"#!/bin/sh\nexit\n" + filler)
@@ -294,8 +292,8 @@ class MistakesTest(messages_test.ShellTest):
             "  xce submit --wait -- true\n"
             "done"
         )
-        said = self.sh(f"xce requeue --hold {job} --resubmit", succeeds=False)
-        self.assertIn("belongs to daemon, but a copy would run as you; run this as its owner", said)
+        said = self.sh(f"xce requeue --hold {job}", succeeds=False)
+        self.assertIn("so only daemon can requeue it", said)
 
     def test_a_task_is_not_refunded_again_with_its_array(self) -> None:
         for first, second in (("", "_2"), ("_2", "")):

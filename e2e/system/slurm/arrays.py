@@ -354,16 +354,13 @@ def archived_failures(folder: pathlib.Path) -> None:
     for form in ("", "--json"):
         expect_match(folder, f"{failed} {form} >/dev/null", "archived jobs are not listed")
     cases.sh(f"xce release {array}_3; xce wait {array} || touch repaired", folder)
-    skipped = rf"Requeued 1 job\n.*2 archived jobs \({array}\[1-2\]\) cannot be requeued"
-    expect_match(folder, f"xce requeue {array} --state failed", skipped, code=1)
-    expect_match(folder, "xce requeue --name test --state failed", "2 archived jobs", code=1)
-    said = cases.sh(f"xce requeue {array} --state failed --resubmit --memory 1G", folder)
-    (copy,) = re.findall(r"Resubmitted \S+ as job (\d+)", said)
-    expect(folder, f"xce wait --summary {copy}", f"Array {copy}: 2 completed")
-    assert xce_json(folder, f"job {copy}_2")["memory_mb"] == 1024
+    expect_match(folder, f"xce requeue {array} --state failed --memory 1G", "Requeued 3 jobs")
+    expect(folder, f"xce wait --summary {array}", f"Array {array}: 3 completed")
+    assert xce_json(folder, f"job {array}_2")["memory_mb"] == 1024
     eventually(folder, f"{write}; xce jobs --all --name stage 2>&1 | grep -c KILLED", "0")
-    said = cases.sh(f"xce requeue {stage} {after} --resubmit", folder)
-    cases.sh(f"xce wait {re.findall('as job ([0-9]+)', said)[1]}", folder)
+    expect_match(folder, f"xce requeue {after}", f"needs job {stage}, which is FAILED", code=1)
+    expect_match(folder, f"xce requeue {stage}", "Requeued 2 jobs")
+    cases.sh(f"xce wait {after}", folder)
 
 
 ALL = [

@@ -1,7 +1,7 @@
 // A job's life, from submission to its end, and what people may do to it on the way.
-#include "controller/state/testing/state_testutil.h"
 #include "controller/state/tables/submit_keys.h"
 #include "controller/state/tables/tables.h"
+#include "controller/state/testing/state_testutil.h"
 
 namespace xce::state {
 namespace {
@@ -233,7 +233,8 @@ TEST(Departure, ControlOfOneThatLeft) {
   EXPECT_EQ(c.message(), "job 1 ended long ago");
   EXPECT_EQ(c.control(alice(), JobAction::kRequeue, {1}), "NOENT: ");
   EXPECT_EQ(c.message(),
-            "job 1 ended long ago and has been archived (see 'xce history 1'); resubmit it");
+            "job 1 ended long ago and has been archived (see 'xce history 1'); only 'xce requeue' "
+            "can change it");
 }
 
 TEST(Submit, KeyOfAnArrayLivesUntilItsLastTaskIsGone) {
