@@ -169,6 +169,8 @@ absl::Status Daemon::serve_http() {
 void Daemon::publish() {
   if (options_.metrics_host.empty()) return;
   Telemetry telemetry = service_.telemetry();
+  certificate_expiry_.scan(state_.certificates(), state_.hosts());
+  telemetry.certificate_ends_s = certificate_expiry_.earliest_s();
   telemetry.stopping = stopping_;
   telemetry.inbox = runner_.inbox();
   telemetry.turn_cpu_s = turns_.seconds();

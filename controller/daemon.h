@@ -24,6 +24,7 @@
 #include "controller/filter/submit_filter.h"
 #include "controller/history/history.h"
 #include "controller/huge_heap.h"
+#include "controller/service/admin/certificate_expiry.h"
 #include "controller/service/admin/telemetry.h"
 #include "controller/service/service.h"
 #include "controller/state/state.h"
@@ -137,6 +138,7 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   uv_fs_t statfs_;
   bool measuring_ = false;  // the disk, with statfs_
   TelemetryBoard board_;
+  CertificateExpiry certificate_expiry_;
   bool started_ = false;
   bool stopping_ = false;     // asked to
   bool disk_failed_ = false;  // in a way that may pass

@@ -34,6 +34,19 @@ func TestAReportRefusesMistakes(t *testing.T) {
 	}
 }
 
+func TestTheReportsAboutTheSiteRefuseMistakes(t *testing.T) {
+	for path, code := range map[string]string{
+		"report/utilization?by=user":  "invalid_site_report_group",
+		"report/efficiency?by=pool":   "invalid_site_report_group",
+		"report/failures?month=13":    "invalid_report_month",
+		"hosts/n1/history?since=then": "invalid_report_time",
+	} {
+		w := newServer(t).do("GET", "/api/v1/"+path, "")
+		require.Equal(t, 400, w.Code, path)
+		require.Contains(t, w.Body.String(), code)
+	}
+}
+
 func TestCorrectionsAreMadeAndListed(t *testing.T) {
 	s := newServer(t)
 	const body = `{"queue":"default","reason":"faulty host","seconds":{"cpu":-60},"user":"ann"}`

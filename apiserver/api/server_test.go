@@ -196,6 +196,14 @@ func (f *fake) answer(operation string, request any) (any, error) {
 		return object{"pools": []any{whole("Pool", object{"name": "h"}, f.pool)}}, nil
 	case "report":
 		return fakeReport(request.(*reportInput)), nil
+	case "utilization":
+		return whole("Utilization"), nil
+	case "efficiency":
+		return whole("Efficiency"), nil
+	case "failures":
+		return whole("Failures"), nil
+	case "hosthistory":
+		return whole("HostHistory"), nil
 	case "plan":
 		return Plan{Starts: []PlannedStart{{JobID: 1, Hosts: []string{"h"}}}}, nil
 	case "why", "dryrun":

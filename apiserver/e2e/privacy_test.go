@@ -37,6 +37,7 @@ func (s *site) readAll(token string, ids ...string) map[string]string {
 		"{partition_name}", "default", "{account_name}", "skunkworks", "user/{name}", "user/zelda", "{job_id}", "{id}")
 	lines := []string{"GET jobs?user=zelda", "GET jobs?account=skunkworks", "GET jobs?sort=name", "GET jobs?host=host1",
 		"GET history?name=moonshot", "GET report?user=zelda", "GET report?format=csv", "GET tokens?user=*",
+		"GET report/efficiency?by=account,user", "GET report/failures?by=account,user",
 		"GET limits?user=*", "GET " + slurmDB + "users?with_assocs=true", "GET " + slurmDB + "jobs?users=zelda"}
 	bodies := map[string]string{}
 	for _, route := range append(s.routes(), lines...) {

@@ -65,6 +65,10 @@ var trials = []trial{
 
 	{"GET hosts/{name}", everybody, 200, "hosts/host1", ""},
 	{"GET hosts/{name}/changes", everybody, 200, "hosts/host1/changes", ""},
+	{"GET hosts/{name}/history", everybody, 200, "hosts/host1/history", ""},
+	{"GET report/utilization", everybody, 200, "report/utilization", ""},
+	{"GET report/efficiency", everybody, 200, "report/efficiency", ""},
+	{"GET report/failures", everybody, 200, "report/failures", ""},
 	{"POST hosts/{name}/{action}", operators, 200, "hosts/host1/resume", "POST hosts/host1/drain"},
 	{"DELETE hosts/{name}", operators, 404, "hosts/none", ""},
 	{"POST reboots", operators, 404, `reboots {"hosts": ["none"]}`, ""},

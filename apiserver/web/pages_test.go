@@ -310,3 +310,56 @@ func TestOnlyTheFailedTasksOfAnArrayAreRequeued(t *testing.T) {
 	p.shows("#changes", "done")
 	cluster.hasChanged(t, "requeue 27")
 }
+
+// A month in which every measure has a share of each day.
+func sampleSiteReport(hasAttempts bool, measures ...string) object {
+	figures := func(days, phase int, more object) object {
+		whole := object{"cpu": 0, "gres/gpu": 0, "mem": 0}
+		for i, measure := range measures[1:] {
+			cpuS := days * 86400 * (20 + (phase*(i+3))%13) * 4 / (1 + i*i)
+			part := object{"cpu": cpuS, "gres/gpu": cpuS / 16, "mem": cpuS * 4096}
+			more[measure+"_s"] = part
+			for resource, seconds := range part {
+				whole[resource] = whole[resource].(int) + seconds.(int)
+			}
+		}
+		more[measures[0]+"_s"] = whole
+		if hasAttempts {
+			more["attempts"] = days
+		}
+		return more
+	}
+	day := func(n int) time.Time { return time.Date(2026, 3, 1+n, 0, 0, 0, 0, time.UTC) }
+	var intervals []any
+	for n := range 31 {
+		intervals = append(intervals, figures(1, n, object{"since_time": day(n), "until_time": day(n + 1)}))
+	}
+	return object{"since_time": day(0), "until_time": day(31), "notices": []string{}, "intervals": intervals,
+		"total": figures(31, 0, object{}), "hosts": []any{},
+		"rows": []any{figures(31, 0, object{"queue": "<i>gpu</i>", "user": "ann", "account": "lab"})}}
+}
+
+func TestTheReportsAboutTheSite(t *testing.T) {
+	failures := sampleSiteReport(true, "lost", "host", "restart", "preemption", "failure")
+	failures["hosts"] = []any{object{"host": "node04", "attempts": 3, "lost_s": object{"cpu": 7200}}}
+	cluster := newMock(6, 0)
+	cluster.more = object{"report/failures": failures,
+		"report/efficiency": sampleSiteReport(true, "allocated", "used"),
+		"report/utilization": sampleSiteReport(false, "capacity", "allocated", "idle", "drained", "down",
+			"reserved", "maintenance", "powering", "unknown")}
+	p := browse(t, cluster, "?view=report&topic=utilization&month=2026-03", 1280, 900)
+	p.shows("#hours-table", "<i>gpu</i>")
+	require.Regexp(t, `CPUs\s+111,[\d.]+\s+59,520\s`, p.text("#hours-table"))
+	require.Equal(t, "CPUs | GPUs | Memory (GiB)", p.text("#job figcaption"))
+	p.inEveryLook("utilization")
+	choose := func(topic string) {
+		p.do(chromedp.Evaluate("Object.assign(document.querySelector('#job [name=topic]'), {value: '"+
+			topic+"'}).dispatchEvent(new Event('change'))", nil))
+	}
+	choose("efficiency")
+	p.shows("#hours-table", "100.0%")
+	require.Equal(t, "CPUs used | GPUs used | Memory used", p.text("#job figcaption"))
+	choose("failures")
+	p.shows("#hosts-that-lost-most-table", "node04")
+	p.inEveryLook("failures")
+}

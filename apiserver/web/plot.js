@@ -10,6 +10,7 @@ export const round = (value) =>
 // A figure of a chart: { title, times, lines, from, to, most, marks, words }. Times are milliseconds since the epoch. A line is
 // { name, kind, values, bars, dashed }: kind names its colour, a null value is a gap. marks: times that get a dashed line; words(value): its text.
 // With `binary`, the axis has steps that are powers of two, which suits memory sizes.
+// With `stepped`, a value lasts until the next time. With `stacked`, the lines are areas on top of each other.
 export function figure(given) {
   const chart = { words: round, marks: [], ...given };
   chart.lines = chart.lines.filter((line) => line.values.some((value) => value !== null));
@@ -52,7 +53,14 @@ class TimeChart extends HTMLElement {
 
   draw(chart) {
     this.chart = chart;
-    this.plot.setData([chart.times, ...chart.lines.map((line) => line.values)]);
+    const lines = this.drawnLines();
+    const top = (i) => chart.times.map((_, at) => lines.slice(i).reduce((sum, line) => sum + line.values[at], 0));
+    this.plot.setData([chart.times, ...lines.map((line, i) => (chart.stacked ? top(i) : line.values))]);
+  }
+
+  // Each area of a stack covers the lower part of the one before.
+  drawnLines() {
+    return this.chart.stacked ? this.chart.lines.toReversed() : this.chart.lines;
   }
 
   // A canvas knows no variables of the style sheet.
@@ -96,7 +104,9 @@ class TimeChart extends HTMLElement {
       stroke: this.colour(kind),
       width: 2,
       points: { show: (plot) => plot.data[0].length < 3 },
-      value: (plot, value, line, at) => words(at === null ? plot.data[line].at(-1) : value),
+      value: (plot, value, line, at) => words(this.drawnLines()[line - 1].values.at(at ?? -1)),
+      ...(this.chart.stepped && { paths: uPlot.paths.stepped({ align: 1 }) }),
+      ...(this.chart.stacked && { fill: this.colour(kind), width: 0 }),
       ...(dashed && { dash: [6, 4], width: 1 }),
       ...(bars && {
         paths: uPlot.paths.bars({ size: [1, 6, 3] }),
@@ -130,7 +140,7 @@ class TimeChart extends HTMLElement {
       ],
       series: [
         { label: "Time", value: (_, time) => (time ? clock(time) : "latest") },
-        ...this.chart.lines.map(series),
+        ...this.drawnLines().map(series),
       ],
       hooks: { draw: [(plot) => this.drawMarks(plot)] },
     };

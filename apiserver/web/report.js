@@ -1,8 +1,9 @@
-// The report page: who used what in a month, from the usage ledger.
+// The report page: usage, utilization, efficiency and failures in a month, from the ledger.
 import { ask, get } from "./api.js";
 import { make } from "./dom.js";
 import { keptFor } from "./lists.js";
 import { showIn, table } from "./parts.js";
+import { capitalized, inHours, MAX_ROWS, siteReport, TOPICS } from "./site_report.js";
 import { span } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
@@ -12,14 +13,13 @@ const POOL_COLUMNS = [
   ["pool/cost", "Pool cost"],
 ];
 const KEEP_MS = 30000,
-  MAX_ROWS = 1000,
   GPU_TYPE = "gres/gpu:",
   GROUPS = ["account,user", "account", "user", "queue"];
 let failedDownload = { query: "", message: "" };
 
 /** A recent report. One that is refused has no rows, and the refusal as its notice. */
-export const reportOf = keptFor(KEEP_MS, (/** @type {string} */ query) =>
-  get(`report?${query}`).catch((error) => {
+export const reportOf = keptFor(KEEP_MS, (/** @type {string} */ path) =>
+  get(path).catch((error) => {
     if (![400, 403, 404].includes(error.status)) throw error;
     return { rows: [], notices: [`cannot read the usage: ${error.message}`] };
   }),
@@ -30,26 +30,22 @@ const inUtc = (time) =>
   new Date(time).toLocaleString([], { dateStyle: "medium", timeStyle: "short", timeZone: "UTC" });
 
 /** The covered period and the notices. @param {Resource} report */
-export const notesOf = (report) => [
+export const notesOf = (report, unit = "used") => [
   report.total &&
     make(
       "p",
       { class: "quiet" },
-      `Hours used from ${inUtc(report.since_time)} to ${inUtc(report.until_time)} (UTC).`,
+      `Hours ${unit} from ${inUtc(report.since_time)} to ${inUtc(report.until_time)} (UTC).`,
     ),
   ...report.notices.map((/** @type {string} */ text) => make("p", {}, `Note: ${text}`)),
 ];
 
-/** @param {number | undefined} seconds */
-export const inHours = (seconds) =>
-  seconds ? (seconds / 3600).toLocaleString("en", { maximumFractionDigits: 2 }) : "–";
-
-/** @param {string} query @param {string} month */
-async function download(query, month) {
+/** @param {string} query @param {string} name */
+async function download(query, name) {
   try {
-    const answer = await ask(`/api/v1/report?${query}&format=csv`);
+    const answer = await ask(`/api/v1/${query}&format=csv`);
     const href = URL.createObjectURL(await answer.blob());
-    Object.assign(document.createElement("a"), { href, download: `xce-${month}.csv` }).click();
+    Object.assign(document.createElement("a"), { href, download: `xce-${name}.csv` }).click();
     setTimeout(() => URL.revokeObjectURL(href), 60000);
     failedDownload.query = "";
   } catch (error) {
@@ -73,6 +69,7 @@ function chooser(label, name, value, choices) {
   const onChange = (/** @type {Event} */ event) => {
     const address = new URLSearchParams(location.search);
     address.set(name, /** @type {HTMLSelectElement} */ (event.target).value);
+    if (name === "topic") address.delete("by");
     history.pushState(null, "", `?${address}`);
     dispatchEvent(new PopStateEvent("popstate"));
   };
@@ -107,7 +104,7 @@ function hoursTable({ rows, total }, names) {
   return table(
     "Hours",
     [
-      ...names.map((name) => name[0].toUpperCase() + name.slice(1)),
+      ...names.map(capitalized),
       ...["Jobs", "CPU", "GPU", ...types.map((type) => type.replace(GPU_TYPE, "GPU "))],
       ...["Memory (GiB)", "Billing", "Failed CPU", "Failed GPU", "Preempted CPU", "Preempted GPU"],
       ...["Mean wait", "Longest wait"],
@@ -124,8 +121,11 @@ export async function refreshReport() {
   const search = location.search,
     address = new URLSearchParams(search),
     month = address.get("month") || months()[0],
-    by = address.get("by") || GROUPS[0],
-    query = String(new URLSearchParams({ month, by }));
+    name = Object.keys(TOPICS).find((one) => one === address.get("topic")),
+    groups = name ? TOPICS[name].groups : GROUPS,
+    by = address.get("by") || groups[0],
+    query = `report${name ? `/${name}` : ""}?${new URLSearchParams({ month, by })}`,
+    file = name ? `${name}-${month}` : month;
   const report = await reportOf(query);
   if (location.search !== search) return;
   document.title = "Report – XCE";
@@ -135,14 +135,16 @@ export async function refreshReport() {
       "div",
       { class: "bar" },
       make("h2", {}, "Report"),
+      chooser("Of", "topic", name ?? "usage", ["usage", ...Object.keys(TOPICS)]),
       chooser("Month (UTC)", "month", month, months()),
-      chooser("By", "by", by, GROUPS),
-      make("button", { type: "button", onClick: () => download(query, month) }, "Download CSV"),
+      chooser("By", "by", by, groups),
+      make("button", { type: "button", onClick: () => download(query, file) }, "Download CSV"),
     ),
     failedDownload.query === query && make("p", { role: "alert" }, failedDownload.message),
-    notesOf(report),
+    notesOf(report, name && TOPICS[name].unit),
     report.rows.length > MAX_ROWS &&
       make("p", {}, `Showing ${MAX_ROWS} of ${report.rows.length} rows. The CSV has all of them.`),
-    report.total && hoursTable(report, by.split(",")),
+    report.total &&
+      (name ? siteReport(name, report, by.split(",")) : hoursTable(report, by.split(","))),
   );
 }

@@ -6,9 +6,10 @@ import { make } from "./dom.js";
 import { occurrenceOf } from "./occurrence.js";
 import { dateTime, hostLinks, level, showIn, table } from "./parts.js";
 import { figure, round } from "./plot.js";
-import { inHours, notesOf, reportOf } from "./report.js";
+import { notesOf, reportOf } from "./report.js";
 import { removeButton } from "./reservations.js";
 import { hidesJobs, ownName, visible } from "./rights.js";
+import { inHours } from "./site_report.js";
 import { count } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
@@ -102,7 +103,7 @@ export async function refreshUsage(range) {
     get("reservations"),
   ]);
   const [report, use] = await Promise.all([
-    reportOf(`since=${firstHourOf(record.range)}`),
+    reportOf(`report?since=${firstHourOf(record.range)}`),
     accountUse(accounts),
   ]);
   if (new URLSearchParams(location.search).get("view") !== "usage") return;

@@ -15,6 +15,7 @@ type answer struct {
 	Running []struct {
 		pair
 		resources
+		gpuUse
 		Jobs uint64 `json:"jobs"`
 	} `json:"running"`
 	Pending []struct {
@@ -36,6 +37,17 @@ type resources struct {
 	CPUs     float64 `json:"cpus"`
 	GPUs     float64 `json:"gpus"`
 	MemoryMB float64 `json:"memory_mb"`
+}
+
+// gpuUse counts the allocated GPUs whose utilization is known.
+type gpuUse struct {
+	Measured float64 `json:"measured_gpus"`
+	Busy     float64 `json:"busy_gpus"`
+}
+
+func (g *gpuUse) add(more gpuUse) {
+	g.Measured += more.Measured
+	g.Busy += more.Busy
 }
 
 // Jobs that wait for these reasons do not wait for the cluster.
@@ -64,6 +76,8 @@ var (
 	descCluster   = describeResources("cluster", "of the hosts in each state.", "state")
 	descQueue     = describeResources("queue", "of the queue's reachable hosts.", "queue")
 	descAllocated = describeResources("allocated", "allocated to jobs.", "queue", "account")
+	descMeasured  = describe("measured_gpus", "Allocated GPUs whose utilization is known.", "queue", "account")
+	descBusy      = describe("busy_gpus", "Measured GPUs, multiplied by their recent utilization.", "queue", "account")
 	descRunning   = describe("running_jobs", "Jobs that hold an allocation.", "queue", "account")
 	descPending   = describe("pending_jobs", "Pending and held jobs.", "queue", "account", "reason")
 	descLongest   = describe("pending_longest_wait_seconds",
@@ -84,6 +98,7 @@ func (d resourceDescs) metrics(r resources, labels ...string) []prometheus.Metri
 // use is what the jobs with one pair of labels have and wait for.
 type use struct {
 	allocated   resources
+	gpus        gpuUse
 	running     uint64
 	pending     map[string]uint64 // by reason
 	longestWait time.Duration
@@ -150,6 +165,7 @@ func (f *figures) uses(sums *answer, queues []string, now time.Time) map[pair]*u
 	for _, row := range sums.Running {
 		u := at(f.labels.of(row.pair))
 		u.running += row.Jobs
+		u.gpus.add(row.gpuUse)
 		u.allocated.CPUs += row.CPUs
 		u.allocated.GPUs += row.GPUs
 		u.allocated.MemoryMB += row.MemoryMB

@@ -29,6 +29,8 @@ func (s *snapshot) metrics(seesAccount func(name string) bool) []prometheus.Metr
 	for p, u := range visible {
 		metrics = append(metrics, descAllocated.metrics(u.allocated, p.Queue, p.Account)...)
 		metrics = append(metrics, gauge(descRunning, float64(u.running), p.Queue, p.Account),
+			gauge(descMeasured, u.gpus.Measured, p.Queue, p.Account),
+			gauge(descBusy, u.gpus.Busy, p.Queue, p.Account),
 			gauge(descLongest, u.longestWait.Seconds(), p.Queue, p.Account),
 			waitMetric(u.waits, s.waitBoundsS, p))
 		for reason, jobs := range u.pending {
@@ -40,6 +42,7 @@ func (s *snapshot) metrics(seesAccount func(name string) bool) []prometheus.Metr
 
 func (u *use) add(more *use) {
 	u.running += more.running
+	u.gpus.add(more.gpus)
 	u.allocated.CPUs += more.allocated.CPUs
 	u.allocated.GPUs += more.allocated.GPUs
 	u.allocated.MemoryMB += more.allocated.MemoryMB

@@ -85,7 +85,8 @@ func TestReportsResourcesReasonsAndWaits(t *testing.T) {
 	series := newScraper(t).scrapeWith(`
 		"hosts": {"UP": {"cpus": 16, "gpus": 2, "memory_mb": 4}},
 		"queues": {"gpu": {"cpus": 8, "gpus": 2, "memory_mb": 2}, "idle": {"cpus": 16}},
-		"running": [{"queue": "gpu", "account": "lab", "jobs": 2, "cpus": 6, "gpus": 1, "memory_mb": 1}],
+		"running": [{"queue": "gpu", "account": "lab", "jobs": 2, "cpus": 6, "gpus": 1, "memory_mb": 1,
+			"measured_gpus": 1, "busy_gpus": 0.25}],
 		"pending": [{"queue": "gpu", "account": "lab", "why": "priority", "jobs": 5, "oldest_ms": 1000000},
 		            {"queue": "gpu", "account": "lab", "why": "held", "jobs": 1, "oldest_ms": 1}],
 		"start_waits": [{"queue": "gpu", "account": "lab", "counts": [1, 2, 4], "sum_ms": 1500}]`)
@@ -98,6 +99,8 @@ func TestReportsResourcesReasonsAndWaits(t *testing.T) {
 		`xce_allocated_cpus{account="",queue="idle"}`:     0,
 		`xce_allocated_cpus` + lab + `}`:                  6,
 		`xce_allocated_gpus` + lab + `}`:                  1,
+		`xce_measured_gpus` + lab + `}`:                   1,
+		`xce_busy_gpus` + lab + `}`:                       0.25,
 		`xce_allocated_memory_bytes` + lab + `}`:          1 << 20,
 		`xce_running_jobs` + lab + `}`:                    2,
 		`xce_pending_jobs` + lab + `,reason="priority"}`:  5,

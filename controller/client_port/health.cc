@@ -164,6 +164,21 @@ void put_work(const Telemetry& t, Page* page) {
               "Bytes of the Raft log that are waiting to be written to disk", t.disk.backlog_bytes);
 }
 
+void put_upkeep(const Telemetry& t, Page* page) {
+  page->gauge("xce_last_backup_timestamp_seconds",
+              "Time at which the last backup was read to its end, or 0 if there was none",
+              t.cluster.last_backup_ms / 1e3);
+  page->family("xce_certificate_expiry_timestamp_seconds", "gauge",
+               "Time at which the first holder of each role has no valid certificate left, or 0 "
+               "if none is recorded");
+  for (const Role role :
+       {Role::kUser, Role::kWorker, Role::kScheduler, Role::kApiserver, Role::kController}) {
+    const auto found = t.certificate_ends_s.find(role);
+    page->value(StrCat("role=\"", name_of(role), "\""),
+                found == t.certificate_ends_s.end() ? 0 : found->second);
+  }
+}
+
 // The alarms of a standby are in that controller's own metrics.
 void put_alarms(const Telemetry& t, Page* page) {
   std::map<std::string, uint64_t> by_code = {{code::kCheckFailed.name, 0}};
@@ -183,6 +198,7 @@ std::string metrics(const Telemetry& t, const GatewayCounts& gateway, uint64_t n
              age_ms(t, now_us) / 1e3);
   put_raft(t, &page);
   put_work(t, &page);
+  put_upkeep(t, &page);
   put_alarms(t, &page);
   page.gauge("xce_connections",
              "Open connections from clients, and from other controllers that are still connecting",

@@ -15,6 +15,13 @@ state::LedgerHead read_ledger_head(wire::SavedLedgerHead::Reader from);
 void read_ledger_line(wire::SavedLedgerLine::Reader from, state::StateSink* to);
 void read_meter(wire::SavedMeter::Reader from, state::StateSink* to);
 
+// These two also take the totals about the hosts' history and the last backup.
+void write_books_head(const state::SavedTotals& totals, wire::SavedTotals::Builder to);
+void read_books_head(wire::SavedTotals::Reader from, state::SavedTotals* totals);
+void write_tally(const state::TallyKey& key, const state::Tally& tally,
+                 wire::SavedTally::Builder to);
+void read_tally(wire::SavedTally::Reader from, state::StateSink* to);
+
 }  // namespace xce::service
 
 #endif  // XCE_CONTROLLER_SAVED_STATE_LEDGER_CODEC_H_

@@ -13,6 +13,13 @@
 namespace xce::service {
 namespace {
 
+uint64_t sum_of_points(const state::LedgerSeries& series) {
+  uint64_t sum = 0;
+  for (const state::LedgerPoint& point : series)
+    sum += point.amount + point.change * point.last + point.first;
+  return sum;
+}
+
 // Eight bytes of each part of a state; afterwards it compares another row of parts with them.
 class Parts final : public state::StateSink {
  public:
@@ -70,10 +77,17 @@ class Parts final : public state::StateSink {
   }
   void ledger_line(const state::LedgerKey& key, const state::LedgerLine& line) override {
     uint64_t sum = 0;
-    for (const state::LedgerSeries& series : line.columns)
-      for (const state::LedgerPoint& point : series)
-        sum += point.amount + point.change * point.last + point.first;
+    for (const state::LedgerSeries& series : line.columns) sum += sum_of_points(series);
     part("the recorded usage of ", key.user, line.reset, sum);
+  }
+  void tally(const state::TallyKey& key, const state::Tally& tally) override {
+    uint64_t sum = 0;
+    for (const auto& [name, column] : tally) sum += sum_of_points(column.series);
+    part("the tally of ", key.names.empty() ? "" : key.names.back(), tally.size(), sum);
+  }
+  void host_periods(const std::vector<HostPeriod>& periods) override {
+    if (periods.empty()) return;
+    part("the history of host ", periods.back().host, periods.size(), periods.back().start_ms);
   }
   void meter(JobId id, const state::LedgerMeter& meter) override {
     part("the charge of job ", std::to_string(id), meter.rates.size(), meter.spans.size());

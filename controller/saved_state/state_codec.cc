@@ -89,6 +89,7 @@ class Encoder final : public state::StateSink {
         wire::write_list(weights, to.initHostWeights(static_cast<unsigned>(weights.size())));
       if (state::rule::kLedger.holds_at(from.version))
         write_ledger_head(from.ledger, to.initLedger());
+      if (from.books.began != 0) write_books_head(from, to);
     });
   }
   void queue(const Queue& from) override { put(from, &Record::initQueues); }
@@ -112,6 +113,12 @@ class Encoder final : public state::StateSink {
   }
   void meter(JobId id, const state::LedgerMeter& meter) override {
     emit([&](Record record) { write_meter(id, meter, record.initMeter()); });
+  }
+  void tally(const state::TallyKey& key, const state::Tally& tally) override {
+    emit([&](Record record) { write_tally(key, tally, record.initTally()); });
+  }
+  void host_periods(const std::vector<HostPeriod>& from) override {
+    emit([&](Record record) { wire::write_list(from, record.initHostPeriods(from.size())); });
   }
   void user(const User& from) override {
     emit([&](Record record) {
@@ -373,7 +380,16 @@ class Decoder {
              [&](auto meter) { read_meter(meter, &to_); });
         break;
       case wire::StateRecord::TALLY:
-      case wire::StateRecord::HOST_PERIODS: break;
+        each(std::array{from.getTally()}, "a record of capacity, efficiency or losses",
+             [&](auto tally) { read_tally(tally, &to_); });
+        break;
+      case wire::StateRecord::HOST_PERIODS:
+        each(std::array{from.getHostPeriods()}, "the history of a host", [&](auto list) {
+          std::vector<HostPeriod> periods;
+          wire::read_value(list, &periods, "hostPeriods");
+          to_.host_periods(periods);
+        });
+        break;
       case wire::StateRecord::LIMITS:
         each(from.getLimits(), "the limits of a user",
              [&](auto limit) { to_.limit(wire::read<LimitControl>(limit)); });
@@ -515,6 +531,7 @@ class Decoder {
     totals.cluster_name = string_of(from.getClusterName());
     wire::read_value(from.getHostWeights(), &totals.host_weights, "host_weights");
     totals.ledger = read_ledger_head(from.getLedger());
+    read_books_head(from, &totals);
     to_.totals(totals);
   }
   static std::vector<std::string> texts_of(capnp::List<capnp::Text>::Reader from) {

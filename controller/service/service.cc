@@ -311,7 +311,9 @@ void Service::serve(Request request) {
     case OpCode::kBackup:
       if (may_operate(request)) backups_.begin(request);
       return;
-    case OpCode::kBackupRead: backups_.read(request); return;
+    case OpCode::kBackupRead:
+      if (backups_.read(request)) writer_.note_backup();
+      return;
     case OpCode::kEstimates: reader_.set_estimates(std::get<EstimateList>(request.what)); return;
     case OpCode::kAuditDenial:
       if (connections_.find(request.conn)->who->role == Role::kApiserver)

@@ -42,6 +42,12 @@ class Leaky final : public StateSink {
   void meter(JobId id, const LedgerMeter& meter) override {
     if (stays()) to_->meter(id, meter);
   }
+  void tally(const TallyKey& key, const Tally& tally) override {
+    if (stays()) to_->tally(key, tally);
+  }
+  void host_periods(const std::vector<HostPeriod>& of_one_host) override {
+    if (stays()) to_->host_periods(of_one_host);
+  }
   void limit(const LimitControl& limit) override { to_->limit(limit); }
 
  private:

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/operations/jobs/admission/racks.h"
+#include "controller/state/operations/site/capacity.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/host_charges.h"
 #include "controller/state/state_impl.h"
@@ -29,6 +30,9 @@ void State::save(StateSink& sink) const {
   totals.to_notify.assign(tables.jobs.to_notify().begin(), tables.jobs.to_notify().end());
   totals.host_weights = tables.host_weights.lists();
   totals.ledger = tables.ledger.head();
+  totals.books = tables.books.head();
+  totals.periods_deleted_until_ms = tables.host_history.deleted_until_ms();
+  totals.last_backup_ms = tables.last_backup_ms;
   sink.totals(totals);
   for (const auto& [name, queue] : tables.queues) sink.queue(queue);
   for (const auto& [name, reservation] : tables.reservations) sink.reservation(reservation);
@@ -48,6 +52,8 @@ void State::save(StateSink& sink) const {
   for (const auto& [name, instance] : tables.removed_workers) sink.removed_worker(name, instance);
   for (const auto& [key, line] : tables.ledger.lines()) sink.ledger_line(key, line);
   for (const auto& [id, meter] : tables.ledger.meters()) sink.meter(id, meter);
+  for (const auto& [key, tally] : tables.books.tallies()) sink.tally(key, tally);
+  for (const auto& [name, periods] : tables.host_history.all()) sink.host_periods(periods);
   SavedStep step;
   for (const auto& [id, job] : tables.jobs.all()) {
     const StepRecord* const record =
@@ -103,6 +109,9 @@ void StateBuilder::totals(const SavedTotals& totals) {
   tables.cluster_name = totals.cluster_name;
   tables.host_weights.change(totals.host_weights);
   tables.ledger.restore(totals.ledger);
+  tables.books.restore(totals.books);
+  tables.host_history.restore(totals.periods_deleted_until_ms);
+  tables.last_backup_ms = totals.last_backup_ms;
   tables.jobs.restore_counts(totals.next_job, totals.finished);
   tables.jobs.to_notify().insert(totals.to_notify.begin(), totals.to_notify.end());
   tables.sessions.restore_floor(totals.session_floor);
@@ -130,7 +139,18 @@ void StateBuilder::meter(JobId id, const LedgerMeter& meter) {
     fault(absl::StrCat("the recorded usage of job ", id, " is malformed"));
 }
 
+void StateBuilder::tally(const TallyKey& key, const Tally& tally) {
+  if (!state_->impl_->tables.books.restore(key, tally))
+    fault("a record of capacity, efficiency or losses is malformed");
+}
+
+void StateBuilder::host_periods(const std::vector<HostPeriod>& of_one_host) {
+  if (!state_->impl_->tables.host_history.restore(of_one_host))
+    fault("the history of a host is malformed");
+}
+
 void StateBuilder::repair_ledger() {
+  repair_capacity(state_->impl_->tables);
   repair_charges(state_->impl_->tables);
   repair_host_meters(state_->impl_->tables);
 }

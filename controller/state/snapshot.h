@@ -34,6 +34,8 @@ struct SavedTotals {
   std::vector<HostWeight> host_weights;
   std::vector<JobId> to_notify;
   LedgerHead ledger;
+  BooksHead books;
+  int64_t periods_deleted_until_ms = 0, last_backup_ms = 0;
 };
 
 struct SavedSession {
@@ -87,6 +89,8 @@ class StateSink {
   virtual void meter(JobId id, const LedgerMeter& meter) = 0;
   virtual void limit(const LimitControl& limit) = 0;  // what was set, as it could be set again
   virtual void access(const AccessPolicy& /*policy*/) {}  // unless it is empty
+  virtual void tally(const TallyKey& /*key*/, const Tally& /*tally*/) {}
+  virtual void host_periods(const std::vector<HostPeriod>& /*of_one_host*/) {}
   virtual void token(const ApiToken& /*token*/) {}
   virtual void certificate(const CertificateRecord& /*record*/) {}
   virtual void service(const StoredService& /*service*/) {}
@@ -111,6 +115,8 @@ class StateBuilder : public StateSink {
   void policy(const Policy& policy) override;
   void ledger_line(const LedgerKey& key, const LedgerLine& line) override;
   void meter(JobId id, const LedgerMeter& meter) override;
+  void tally(const TallyKey& key, const Tally& tally) override;
+  void host_periods(const std::vector<HostPeriod>& of_one_host) override;
   void limit(const LimitControl& limit) override;
   void access(const AccessPolicy& policy) override;
   void token(const ApiToken& token) override;

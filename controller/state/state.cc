@@ -30,6 +30,7 @@
 #include "controller/state/operations/jobs/steps/steps.h"
 #include "controller/state/operations/services/replicas.h"
 #include "controller/state/operations/services/service_commands.h"
+#include "controller/state/operations/site/capacity.h"
 #include "controller/state/operations/site/certificates.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/config_change.h"
@@ -386,6 +387,8 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   }
   if (entry.version > tables.version) applied.migration = begin_rules(context, entry);
   tables.ledger.compact(ledger_time(tables.now_ms));
+  if (rule::kBooks.holds_at(std::max(tables.version, entry.version))) record_capacity(context);
+  if (entry.backup_taken) tables.last_backup_ms = tables.now_ms;
   applied.departed = depart(context);
   if (with_events) applied.events = events_of(context);
   applied.limits_changed = context.limits_changed;
@@ -513,6 +516,9 @@ std::vector<WorkloadRow> State::workload(JobId after, JobId* next_after) const {
 }
 
 const Ledger& State::ledger() const { return impl_->tables.ledger; }
+const Books& State::books() const { return impl_->tables.books; }
+const HostHistory& State::host_history() const { return impl_->tables.host_history; }
+int64_t State::last_backup_ms() const { return impl_->tables.last_backup_ms; }
 
 State::Stats State::stats() const {
   const Tables& tables = impl_->tables;

@@ -43,6 +43,7 @@
 #include "common/base/version.h"
 #include "controller/state/compat/meanings.h"
 #include "controller/state/ledger/read.h"
+#include "controller/state/ledger/read_books.h"
 #include "controller/state/queries/listing.h"
 #include "controller/state/queries/workload.h"
 #include "controller/state/tables/active_scheduler.h"
@@ -161,6 +162,10 @@ class State {
   std::vector<WorkloadRow> workload(JobId after, JobId* next_after) const;
   // For read_ledger(). Empty before rule::kLedger holds.
   const Ledger& ledger() const;
+  // For ledger/read_books.h. Empty before rule::kBooks holds.
+  const Books& books() const;
+  const HostHistory& host_history() const;
+  int64_t last_backup_ms() const;  // 0: there was none
 
   struct Stats {            // tasks of arrays count each; steps only in `finished`
     uint64_t pending = 0;   // waiting, held ones included

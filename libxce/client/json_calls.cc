@@ -26,6 +26,7 @@
 #include "libxce/client/plan_json.h"
 #include "libxce/client/report_json.h"
 #include "libxce/client/services.h"
+#include "libxce/client/site_reports_json.h"
 #include "libxce/client/sorted_jobs.h"
 #include "libxce/client/usage_report.h"
 #include "libxce/client/why_json.h"
@@ -236,6 +237,28 @@ int report_usage(JsonCall* call) {
   return rc;
 }
 
+int report_site(JsonCall* call, const report::Topic& topic) {
+  const int64_t now_ms = absl::ToUnixMillis(absl::Now());
+  bool csv = false;
+  const report::SiteQuery query = read_site_report_request(topic, call->request, now_ms, &csv);
+  if (call->ctx == nullptr) return 0;
+  report::SiteReport site;
+  const int rc = site_report(call->ctx, query, now_ms, &site);
+  if (rc >= 0) call->answer = site_report_json(site, csv);
+  return rc;
+}
+
+int list_host_periods(JsonCall* call) {
+  bool csv = false;
+  const HostHistoryQuery query =
+      read_host_history_request(call->request, absl::ToUnixMillis(absl::Now()), &csv);
+  if (call->ctx == nullptr) return 0;
+  HostHistory found;
+  const int rc = host_history(call->ctx, query, &found);
+  if (rc >= 0) call->answer = host_history_json(found, csv);
+  return rc;
+}
+
 int correction_list(JsonCall* call) {
   const CorrectionFilter filter = read_correction_filter(call->request);
   if (call->ctx == nullptr) return 0;
@@ -415,6 +438,10 @@ const struct {
     {"reslist", [](JsonCall* c) { return list(c, "resources", resources); }},
     {"limitlist", limit_list},
     {"report", report_usage},
+    {"utilization", [](JsonCall* c) { return report_site(c, report::utilization_topic()); }},
+    {"efficiency", [](JsonCall* c) { return report_site(c, report::efficiency_topic()); }},
+    {"failures", [](JsonCall* c) { return report_site(c, report::failures_topic()); }},
+    {"hosthistory", list_host_periods},
     {"correctionlist", correction_list},
     {"plan", scheduler_plan},
     {"why", why_job_waits},

@@ -60,6 +60,25 @@ void read_texts(const JsonRequest& from, const std::vector<TextKey>& keys) {
   }
 }
 
+bool is_csv_format(const std::string& format) {
+  if (format != "json" && format != "csv") {
+    throw BadRequest(code::kInvalidJsonValue("format", "must be json or csv"));
+  }
+  return format == "csv";
+}
+
+void write_notices(const std::vector<CodedText>& notices, Json* to) {
+  Json texts = Json::array(), codes = Json::array();
+  for (const CodedText& notice : notices) {
+    Json coded = Json::object();
+    write_code("reason", notice, &coded);
+    texts.push_back(notice.text());
+    codes.push_back(std::move(coded));
+  }
+  (*to)["notices"] = std::move(texts);
+  (*to)["notice_codes"] = std::move(codes);
+}
+
 ReportRequest read_report_request(const JsonRequest& from, int64_t now_ms) {
   report::Options options;
   std::string format = "json";
@@ -73,25 +92,16 @@ ReportRequest read_report_request(const JsonRequest& from, int64_t now_ms) {
                     {"queue", &options.queue},
                     {"tag", &options.tag},
                     {"format", &format}});
-  if (format != "json" && format != "csv") {
-    throw BadRequest(code::kInvalidJsonValue("format", "must be json or csv"));
-  }
+  const bool csv = is_csv_format(format);
   auto query = report::parse_query(options, now_ms);
   if (!query.ok()) throw BadRequest(coded_text_of(query.status()));
-  return {*std::move(query), format == "csv"};
+  return {*std::move(query), csv};
 }
 
 Json report_json(const report::Report& report, bool csv) {
   Json out = {{"since_time", report::utc_text(report.covered.since_ms)},
-              {"until_time", report::utc_text(report.covered.until_ms)},
-              {"notices", Json::array()},
-              {"notice_codes", Json::array()}};
-  for (const CodedText& notice : report.notices) {
-    Json coded = Json::object();
-    write_code("reason", notice, &coded);
-    out["notices"].push_back(notice.text());
-    out["notice_codes"].push_back(std::move(coded));
-  }
+              {"until_time", report::utc_text(report.covered.until_ms)}};
+  write_notices(report.notices, &out);
   if (csv) {
     out["csv"] = report::csv_of(report);
     return out;

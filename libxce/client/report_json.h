@@ -18,6 +18,11 @@ struct TextKey {
 // Reads an object of strings. Throws BadRequest, also for any other key.
 void read_texts(const JsonRequest& from, const std::vector<TextKey>& keys);
 
+// Whether the value of a request's key "format" is csv instead of json. Throws BadRequest.
+bool is_csv_format(const std::string& format);
+// Adds the keys "notices" and "notice_codes".
+void write_notices(const std::vector<CodedText>& notices, Json* to);
+
 struct ReportRequest {
   report::Query query;
   bool csv = false;

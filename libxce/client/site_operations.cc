@@ -55,6 +55,8 @@ class WorkloadSums {
     sum.cpus += row.cpus;
     sum.gpus += row.gpus;
     sum.memory_mb += row.memory_mb;
+    sum.measured_milli_gpus += row.measured_milli_gpus;
+    sum.busy_milli_gpus += row.busy_milli_gpus;
     sum.oldest_ms = std::min(sum.oldest_ms, row.oldest_ms);
   }
   std::vector<WorkloadRow> rows() const {
@@ -146,6 +148,9 @@ int ledger(xcecli_ctx_t ctx, const LedgerQuery& query, LedgerPage* out) {
       moved = moved || page.since_ms != whole.since_ms || page.until_ms != whole.until_ms;
       for (LedgerRow& row : page.rows) whole.rows.push_back(std::move(row));
       for (LedgerCorrection& one : page.corrections) whole.corrections.push_back(std::move(one));
+      for (TallyRow& row : page.tallies) whole.tallies.push_back(std::move(row));
+      for (HostPeriod& one : page.periods) whole.periods.push_back(std::move(one));
+      for (TallyInterval& one : page.intervals) whole.intervals.push_back(std::move(one));
       return true;
     };
     const int rc = read_site_pages(

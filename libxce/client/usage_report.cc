@@ -35,18 +35,12 @@ int each_reported_job(xcecli_ctx_t ctx, decltype(&jobs) list, JobFilter filter,
   return refuse(-E_XCE_INVALID, code::kReportHistoryTooLong(kMaxReportedJobs));
 }
 
-// The ledger would round a script's "$(date)" down, and omit the current hour.
-bool means_present(int64_t until_ms, int64_t now_ms) {
-  constexpr int64_t kRecentMs = 60'000, kWholeHourMs = 3'600'000;
-  return until_ms >= now_ms || (until_ms >= now_ms - kRecentMs && until_ms % kWholeHourMs != 0);
-}
-
 // Sets the page's period to real times that are not in the future.
 int read_ledger_period(xcecli_ctx_t ctx, const report::Query& query, int64_t now_ms,
                        LedgerPage* page) {
   LedgerQuery asked;
   asked.since_ms = query.period.since_ms;
-  asked.until_ms = means_present(query.period.until_ms, now_ms) ? 0 : query.period.until_ms;
+  asked.until_ms = report::means_present(query.period.until_ms, now_ms) ? 0 : query.period.until_ms;
   asked.user = sole_name(query.users);
   asked.queue = sole_name(query.queues);
   if (const int rc = ledger(ctx, asked, page); rc < 0) return rc;

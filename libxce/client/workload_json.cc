@@ -62,6 +62,8 @@ Json workload_json(const WorkloadPage& workload, const std::vector<Host>& hosts,
       pending.push_back(std::move(sums));
     } else {
       sums.update({{"cpus", row.cpus}, {"gpus", row.gpus}, {"memory_mb", row.memory_mb}});
+      sums["measured_gpus"] = static_cast<double>(row.measured_milli_gpus) / 1000;
+      sums["busy_gpus"] = static_cast<double>(row.busy_milli_gpus) / 1000;
       running.push_back(std::move(sums));
     }
   }

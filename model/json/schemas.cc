@@ -192,6 +192,21 @@ Json array_schema() {
        {"modify_index", type("integer", "highest modify_index among the array's tasks")}}));
 }
 
+Json notice_properties() {
+  Json notice = Json::object();
+  describe_code("reason", &notice);
+  return {{"notices", list_of(type("string"))},
+          {"notice_codes", list_of(all_required(object_schema(std::move(notice))))}};
+}
+
+Json with_period_and_notices(const Json& properties) {
+  Json out = {{"since_time", type("string", "start of the period that the report covers")},
+              {"until_time", type("string", "its end, which is not included")}};
+  out.update(notice_properties());
+  out.update(properties);
+  return out;
+}
+
 Json report_schema() {
   Json row = {{"kind", {{"type", "string"}, {"enum", {"usage", "account_total", "total"}}}}};
   for (const char* name : {"account", "parent", "user", "queue"}) row[name] = type("string");
@@ -204,15 +219,68 @@ Json report_schema() {
   }
   row["pool_cost"] = type("number", "cost of the hosts of pools; used_s has their time as pool/hosts");
   row = all_required(object_schema(std::move(row)));
-  Json notice = Json::object();
-  describe_code("reason", &notice);
   return all_required(
-      object_schema({{"since_time", type("string", "start of the period that the report covers")},
-                     {"until_time", type("string", "its end, which is not included")},
-                     {"notices", list_of(type("string"))},
-                     {"notice_codes", list_of(all_required(object_schema(std::move(notice))))},
-                     {"total", row},
-                     {"rows", list_of(row)}}));
+      object_schema(with_period_and_notices({{"total", row}, {"rows", list_of(row)}})));
+}
+
+// `keys` name a row, and `measures` are its figures with their descriptions.
+Json site_report_schema(const std::vector<const char*>& keys, const Json& measures,
+                        bool has_attempts, bool has_hosts) {
+  const auto figures = [&](Json properties) {
+    if (has_attempts) properties["attempts"] = type("integer");
+    for (const auto& [name, words] : measures.items()) {
+      const std::string text =
+          words.get<std::string>() + "; seconds by resource, such as cpu, gres/gpu or mem (in MiB)";
+      properties[name] = type("object", text.c_str());
+      properties[name]["additionalProperties"] = type("number");
+    }
+    return all_required(object_schema(std::move(properties)));
+  };
+  Json row = figures(Json::object());
+  for (const char* key : keys) row["properties"][key] = type("string", "only if grouped by it");
+  Json out = {{"total", figures(Json::object())}, {"rows", list_of(std::move(row))}};
+  if (has_hosts) out["hosts"] = list_of(figures({{"host", type("string")}}));
+  out["intervals"] =
+      list_of(figures({{"since_time", type("string")}, {"until_time", type("string")}}));
+  out["intervals"]["description"] = "the total by hour, or by day for more than eight days";
+  return all_required(object_schema(with_period_and_notices(out)));
+}
+
+Json utilization_schema() {
+  return site_report_schema({"pool", "queue"},
+                            {{"capacity_s", "the sum of the other parts"},
+                             {"allocated_s", "held by jobs"},
+                             {"idle_s", "free for any job"},
+                             {"reserved_s", "free, in a reservation"},
+                             {"maintenance_s", "free, in a reservation for maintenance"},
+                             {"drained_s", "free, on a drained, faulty or rebooting host"},
+                             {"down_s", "on an unreachable host"},
+                             {"powering_s", "on a host that its pool was starting or stopping"},
+                             {"unknown_s", "while no controller served"}},
+                            /*has_attempts=*/false, /*has_hosts=*/false);
+}
+
+Json efficiency_schema() {
+  return site_report_schema({"account", "user", "queue"},
+                            {{"allocated_s", "held by attempts while they were measured"},
+                             {"used_s", "CPU time, busy GPU time, and peak memory times run time"}},
+                            /*has_attempts=*/true, /*has_hosts=*/false);
+}
+
+Json failures_schema() {
+  return site_report_schema({"account", "user", "queue"},
+                            {{"lost_s", "the sum of the causes"},
+                             {"host_s", "lost to a failed host or GPU"},
+                             {"restart_s", "lost to a requeue or retry"},
+                             {"preemption_s", "lost to preemption"},
+                             {"failure_s", "lost by jobs that failed or timed out for good"}},
+                            /*has_attempts=*/true, /*has_hosts=*/true);
+}
+
+Json host_history_schema() {
+  Json out = notice_properties();
+  out["periods"] = list_of(written<HostPeriod>());
+  return all_required(object_schema(std::move(out)));
 }
 
 // What a correction and the request for one have in common.
@@ -286,6 +354,10 @@ Json json_schemas() {
           {"NewService", new_service_schema()},
           {"LimitUse", limit_use_schema()},
           {"Report", report_schema()},
+          {"Utilization", utilization_schema()},
+          {"Efficiency", efficiency_schema()},
+          {"Failures", failures_schema()},
+          {"HostHistory", host_history_schema()},
           {"Correction", correction_schema()},
           {"NewCorrection", new_correction_schema()},
           {"Cluster", written<ClusterStatus>()},

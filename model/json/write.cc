@@ -143,6 +143,7 @@ Json json_of(const T& value) {
   return JsonForm<T>::write({}, value);
 }
 template Json json_of(const Host&);
+template Json json_of(const HostPeriod&);
 template Json json_of(const Instance&);
 template Json json_of(const Queue&);
 template Json json_of(const Reservation&);

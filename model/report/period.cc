@@ -1,5 +1,6 @@
 #include "model/report/period.h"
 
+#include <algorithm>
 #include <array>
 
 #include "absl/strings/match.h"
@@ -87,6 +88,29 @@ absl::StatusOr<Period> parse_period(const PeriodOptions& options, int64_t now_ms
   const auto current = absl::ToCivilMonth(absl::FromUnixMillis(now_ms), absl::UTCTimeZone());
   if (!options.month.empty()) return parse_month(options.month, year, current);
   return year ? whole(absl::CivilYear(*year)) : whole(current);
+}
+
+absl::StatusOr<Period> parse_open_period(const PeriodOptions& options, int64_t now_ms) {
+  const bool has_end = !(options.month + options.year + options.until).empty();
+  if (!has_end && options.since.empty()) return Period();
+  absl::StatusOr<Period> period = parse_period(options, now_ms);
+  if (period.ok() && !has_end) period->until_ms = 0;
+  return period;
+}
+
+// The ledger would round a script's "$(date)" down, and omit the current hour.
+bool means_present(int64_t until_ms, int64_t now_ms) {
+  constexpr int64_t kRecentMs = 60'000, kWholeHourMs = 3'600'000;
+  return until_ms >= now_ms || (until_ms >= now_ms - kRecentMs && until_ms % kWholeHourMs != 0);
+}
+
+std::optional<CodedText> period_notice(Period asked, Period covered, int64_t now_ms) {
+  const auto differ = [now_ms](int64_t a_ms, int64_t b_ms) {
+    return std::min(a_ms, now_ms) != std::min(b_ms, now_ms);
+  };
+  if (!differ(covered.since_ms, asked.since_ms) && !differ(covered.until_ms, asked.until_ms))
+    return std::nullopt;
+  return code::kReportPeriodMoved(utc_text(covered.since_ms), utc_text(covered.until_ms));
 }
 
 std::optional<int> month_named(const std::string& name) {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "model/types/coded_text.h"
 
 namespace xce::report {
 
@@ -21,6 +22,15 @@ struct PeriodOptions {  // "": not given
 
 // The default is the current month. Errors are InvalidArgument, with a code.
 absl::StatusOr<Period> parse_period(const PeriodOptions& options, int64_t now_ms);
+
+// The same, but the default is all time, and an end of 0 means that there is none.
+absl::StatusOr<Period> parse_open_period(const PeriodOptions& options, int64_t now_ms);
+
+// Whether a report that ends at this time is to include the current hour.
+bool means_present(int64_t until_ms, int64_t now_ms);
+
+// Says so if the ledger has had to move the ends of the period that was asked for.
+std::optional<CodedText> period_notice(Period asked, Period covered, int64_t now_ms);
 
 // 1 to 12 for an English month, or at least its first three letters, in any case.
 std::optional<int> month_named(const std::string& name);

@@ -122,14 +122,8 @@ Report Builder::finish(Period covered, int64_t now_ms) const {
     add_row(row, &report.total);
     if (!query_.by_account) report.rows.push_back(row);
   }
-  const auto differ = [now_ms](int64_t a_ms, int64_t b_ms) {
-    return std::min(a_ms, now_ms) != std::min(b_ms, now_ms);
-  };
-  if (differ(covered.since_ms, query_.period.since_ms) ||
-      differ(covered.until_ms, query_.period.until_ms)) {
-    report.notices.push_back(
-        code::kReportPeriodMoved(utc_text(covered.since_ms), utc_text(covered.until_ms)));
-  }
+  if (std::optional<CodedText> moved = period_notice(query_.period, covered, now_ms))
+    report.notices.push_back(*std::move(moved));
   for (const std::string& account : unseen_accounts_) {
     if (!tree_.contains(account)) report.notices.push_back(code::kReportAccountUnknown(account));
   }

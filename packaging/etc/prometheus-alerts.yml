@@ -61,6 +61,37 @@ groups:
         annotations:
           summary: "{{ $value }} hosts are {{ $labels.state }}."
           description: "xce hosts lists them."
+      - alert: XceHostsDrained
+        expr: xce_hosts{state="drained"} > 0 and on (job, instance) (xce_raft_role{role="leader"} == 1)
+        for: 12h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} hosts are drained."
+          description: "xce hosts lists them with their reasons, and xce undrain returns them to service."
+      - alert: XceGpusIdle
+        expr: >-
+          max by (job, queue, account) (xce_busy_gpus) < 0.1 * max by (job, queue, account) (xce_measured_gpus)
+        for: 2h
+        labels: {severity: info}
+        annotations:
+          summary: "Account '{{ $labels.account }}' uses less than a tenth of its GPUs in queue {{ $labels.queue }}."
+          description: "xce job shows the GPU use of a job, and xce report --efficiency that of each user."
+      - alert: XceCertificateExpires
+        # Machines renew their own four months ahead.
+        expr: >-
+          min by (job, role) (xce_certificate_expiry_timestamp_seconds{role!="user"} > 0) - time() < 30 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "A {{ $labels.role }}'s certificate has not been renewed, and ends within 30 days."
+          description: "Run xce pki renew on its machine, or revoke it if the machine is retired."
+      - alert: XceNoBackup
+        expr: time() - max by (job) (xce_last_backup_timestamp_seconds) > 86400
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "No backup has been taken for two days."
+          description: "Run xce backup, and check the timer that should run it."
       - alert: XceGpusFailed
         expr: xce_gpus{health="failed"} > 0 and on (job, instance) (xce_raft_role{role="leader"} == 1)
         for: 10m

@@ -148,10 +148,7 @@ absl::StatusOr<int> show_events(const std::vector<std::string>& words, const Giv
   if (wants_json(given)) return absl::InvalidArgumentError("--json does not apply to events");
   ASSIGN_OR_RETURN(const auto session, connect());
   ASSIGN_OR_RETURN(const Facts facts, read_facts(*session));
-  ASSIGN_OR_RETURN(const auto hosts,
-                   session->read<std::vector<Host>>("cannot list hosts", client::hosts));
-  ASSIGN_OR_RETURN(const std::string text, shown_events(words, given, hosts, facts));
-  cli::complain("warning: XCE keeps no past events, so only the open ones are listed");
+  ASSIGN_OR_RETURN(const std::string text, shown_events(*session, words, given, facts));
   cli::print(text);
   return 0;
 }

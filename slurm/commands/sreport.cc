@@ -65,9 +65,10 @@ constexpr Field<UseRow> kFields[] = {
     {"TresCount", 0, "TRES Count", 10, TEXT(absl::StrCat(row.count))},
     {"TresName", 0, "TRES Name", 14, TEXT(row.resource)},
     {"Allocated", 0, "Allocated", 8, TEXT(row.text(row.used))},
-    {"Down", 0, "Down", 8, kNone},
-    {"PlannedDown", 0, "PLND Down", 8, kNone},
-    {"Idle", 0, "Idle", 8, TEXT(row.text(std::max(row.total - row.used, 0.0)))},
+    {"Down", 0, "Down", 8, TEXT(row.text(row.down))},
+    {"PlannedDown", 0, "PLND Down", 8, TEXT(row.text(row.planned_down))},
+    {"Idle", 0, "Idle", 8,
+     TEXT(row.text(std::max(row.total - row.used - row.down - row.planned_down, 0.0)))},
     {"Planned", 0, "Planned", 8, kNone},
     {"OverCommitted", 0, "Over Comm", 8, kNone},
     {"Reported", 0, "Reported", 8, TEXT(row.text(row.total))},
@@ -174,9 +175,12 @@ int read_question(const Given& given, int64_t now_ms, Question* to) {
                      [&](const Unit& one) { return begins_with(one.name, given.text("time")); });
     if (unit == std::end(kUnits)) return complain("Invalid time format: " + given.text("time"));
     to->unit = unit;
+    to->in_percent = unit->parts;
   }
   for (size_t i = 2; i < given.words.size(); ++i)
     if (const int code = read_option(given.words[i], now_ms, to); code != 0) return code;
+  if (to->rows == UsageRows::kCluster && !(to->accounts.empty() && to->users.empty()))
+    return complain("the cluster's utilization has no accounts or users");
   if (*to->report->type != 'u') to->most = SIZE_MAX;
   return 0;
 }
@@ -269,7 +273,8 @@ int run(const Given& given) {
   const auto usage = read_usage_lines(**session, question, facts->now_ms);
   if (!usage.ok()) return complain(kCall, usage.status());
   for (const CodedText& notice : usage->notices) cli::complain("warning: " + notice.text());
-  cli::warn_of_private_usage(**session, question.rows == UsageRows::kJobSizes);
+  if (question.rows != UsageRows::kCluster)
+    cli::warn_of_private_usage(**session, question.rows == UsageRows::kJobSizes);
   std::vector<UseRow> rows;
   for (const UsageLine& line : usage->lines) rows.push_back({line, question.unit});
   fit_figures(rows, *question.unit, &columns);

@@ -1,6 +1,7 @@
 #include "slurm/commands/sreport_usage.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <optional>
 #include <utility>
@@ -9,9 +10,11 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "common/base/status_macros.h"
+#include "libxce/client/site_reports.h"
 #include "libxce/client/usage_report.h"
+#include "model/codes/ledger.h"
 #include "model/report/job_usage.h"
-#include "model/types/host_names.h"
+#include "model/report/tallies.h"
 
 namespace xce::slurm {
 namespace {
@@ -45,32 +48,61 @@ std::vector<std::string> expand_tres(const std::vector<std::string>& typed,
   return resources;
 }
 
-// The resources of all hosts. A host's billing is the highest among its queues.
-absl::StatusOr<std::vector<TimeUsed>> read_tres_capacity(cli::Session& session) {
-  ASSIGN_OR_RETURN(const auto hosts,
-                   session.read<std::vector<Host>>("cannot list hosts", client::hosts));
-  ASSIGN_OR_RETURN(const auto queues,
-                   session.read<std::vector<Queue>>("cannot list queues", client::queues));
-  const auto amounts = [](const BillingWeights& weights, const Host& host) {
-    return weights.of(host.attrs.cpus, host.attrs.memory_mb, 1, host.attrs.gres);
+// The hosts of the whole cluster, or for its utilization those of the question's partitions.
+absl::StatusOr<report::SiteReport> read_tres_capacity(cli::Session& session,
+                                                      const UsageQuestion& question,
+                                                      int64_t now_ms) {
+  report::SiteQuery query{&report::utilization_topic()};
+  query.filter.period = question.period;
+  if (question.rows == UsageRows::kCluster) query.filter.queues = question.queues;
+  const auto read = [&](xcecli_ctx_t ctx, report::SiteReport* out) {
+    return client::site_report(ctx, query, now_ms, out);
   };
-  std::vector<uint64_t> billing(hosts.size());
-  for (const Queue& queue : queues) {
-    const auto weights = BillingWeights::parse(queue.billing_weights).value_or(BillingWeights());
-    const auto names = HostNames::parse(queue.hosts).value_or(HostNames());
-    for (size_t i = 0; i < hosts.size(); ++i) {
-      if (!queue.hosts.empty() && !names.contains(hosts[i].attrs.name)) continue;
-      billing[i] = std::max(billing[i], amounts(weights, hosts[i])[Resources::kBilling]);
-    }
-  }
+  return session.read<report::SiteReport>("cannot read the capacity", read);
+}
+
+// The seconds of each resource that the hosts had.
+std::vector<TimeUsed> tres_capacity_of(const report::SiteReport& site) {
   std::vector<TimeUsed> capacity;
-  for (size_t i = 0; i < hosts.size(); ++i) {
-    Resources own = amounts({}, hosts[i]);
-    own[Resources::kBilling] = billing[i];
-    for (const TimeUsed& one : report::rates_of(own, hosts[i].attrs.gres))
-      report::add_seconds(one, &capacity);
+  for (const std::string& resource : site.total.resources()) {
+    const double seconds = site.total.seconds(site.query.topic->sum, resource);
+    capacity.push_back({resource, static_cast<uint64_t>(std::min(seconds, 0x1p63))});
   }
   return capacity;
+}
+
+// With the whole and the cluster's mean amount of the resource.
+UsageLine line_of_tres(const report::SiteReport& site, const std::string& resource) {
+  UsageLine line{"", "", resource};
+  line.total = static_cast<double>(tres_amount(tres_capacity_of(site), resource));
+  const int64_t since_ms = std::max(site.covered.since_ms, site.recorded_since_ms);
+  if (const int64_t seconds = site.covered.until_ms / 1000 - since_ms / 1000; seconds > 0)
+    line.count = static_cast<uint64_t>(std::llround(line.total / static_cast<double>(seconds)));
+  return line;
+}
+
+// Slurm counts a reservation as allocated, and has no column for drained hosts.
+UsageLines cluster_utilization(const UsageQuestion& question, const report::SiteReport& site) {
+  using report::CapacityPart;
+  UsageLines out{site.covered, {}, site.notices};
+  if (site.covered.until_ms < site.recorded_since_ms) return out;
+  for (const std::string& resource :
+       expand_tres(question.resources, report::gpu_types(tres_capacity_of(site)))) {
+    const auto sum = [&](std::initializer_list<CapacityPart> parts) {
+      double seconds = 0;
+      for (const std::string& name : site.total.resources()) {
+        if (!absl::EqualsIgnoreCase(name, resource)) continue;
+        for (const CapacityPart part : parts)
+          seconds += site.total.seconds(report::kCapacityPartNames[part], name);
+      }
+      return seconds;
+    };
+    UsageLine& line = out.lines.emplace_back(line_of_tres(site, resource));
+    line.used = sum({CapacityPart::kAllocated, CapacityPart::kReserved});
+    line.down = sum({CapacityPart::kDown, CapacityPart::kDrained, CapacityPart::kUnknown});
+    line.planned_down = sum({CapacityPart::kMaintenance, CapacityPart::kPowering});
+  }
+  return out;
 }
 
 // Slurm's tree starts at "root", whose own jobs are those without an account.
@@ -189,9 +221,11 @@ std::string resources_error(const UsageQuestion& question) {
 absl::StatusOr<UsageLines> read_usage_lines(cli::Session& session, const UsageQuestion& question,
                                             int64_t now_ms) {
   if (question.rows == UsageRows::kJobSizes) return read_job_sizes(session, question, now_ms);
+  now_ms = now_ms / 1000 * 1000;  // Slurm's times are whole seconds, and "end=now" is the present
+  ASSIGN_OR_RETURN(const auto site, read_tres_capacity(session, question, now_ms));
+  if (question.rows == UsageRows::kCluster) return cluster_utilization(question, site);
   const auto read = [&](xcecli_ctx_t ctx, report::Report* out) {
-    // Slurm's times are whole seconds, and "end=now" must mean the present.
-    return client::usage_report(ctx, question, now_ms / 1000 * 1000, out);
+    return client::usage_report(ctx, question, now_ms, out);
   };
   ASSIGN_OR_RETURN(auto usage, session.read<report::Report>("cannot read the usage", read));
   const auto has_only_pool_hosts = [](const report::Row& row) {
@@ -199,25 +233,23 @@ absl::StatusOr<UsageLines> read_usage_lines(cli::Session& session, const UsageQu
   };
   usage.rows.erase(std::remove_if(usage.rows.begin(), usage.rows.end(), has_only_pool_hosts),
                    usage.rows.end());
-  ASSIGN_OR_RETURN(const auto capacity, read_tres_capacity(session));
-  std::vector<TimeUsed> known = capacity;
+  std::vector<TimeUsed> known = tres_capacity_of(site);
   known.insert(known.end(), usage.total.used.begin(), usage.total.used.end());
   const std::vector<std::string> resources =
       expand_tres(question.resources, report::gpu_types(known));
 
-  std::vector<report::Row> rows = {usage.total};
-  if (question.rows == UsageRows::kAccounts) rows = rows_by_account(question, usage);
-  if (question.rows == UsageRows::kUsers) rows = rows_by_user(question, usage, resources.front());
+  const std::vector<report::Row> rows = question.rows == UsageRows::kAccounts
+                                            ? rows_by_account(question, usage)
+                                            : rows_by_user(question, usage, resources.front());
   UsageLines out{usage.covered, {}, usage.notices};
-  const int64_t period_s =
-      std::max<int64_t>(std::min(usage.covered.until_ms, now_ms) - usage.covered.since_ms, 0) /
-      1000;
+  for (const CodedText& notice : site.notices)
+    if (question.in_percent && notice.is(code::kRecordsBeginLater)) out.notices.push_back(notice);
   for (const report::Row& row : rows) {
     for (const std::string& resource : resources) {
-      const uint64_t count = tres_amount(capacity, resource);
-      out.lines.push_back({row.account, row.user, resource,
-                           static_cast<double>(tres_amount(row.used, resource)),
-                           static_cast<double>(saturating_multiply(count, period_s)), count});
+      UsageLine& line = out.lines.emplace_back(line_of_tres(site, resource));
+      line.account = row.account;
+      line.user = row.user;
+      line.used = static_cast<double>(tres_amount(row.used, resource));
     }
   }
   return out;

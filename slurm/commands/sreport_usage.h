@@ -23,13 +23,15 @@ struct UsageQuestion : report::Query {
   std::vector<std::string> resources = {"cpu"};  // as typed; users are ranked by the first
   size_t most = 10;                              // TopCount
   bool group = false, tree = false, flat = false, as_parent = false;
+  bool in_percent = false;
 };
 
 struct UsageLine {  // in seconds of the resource
   std::string account, user, resource;
   double used = 0, total = 0;  // percentages refer to `total`
-  uint64_t count = 0;          // the cluster's amount of the resource
+  uint64_t count = 0;          // the cluster's mean amount of the resource
   std::array<double, kJobSizeBounds.size() + 1> by_size = {};
+  double down = 0, planned_down = 0;  // of the cluster
 };
 
 struct UsageLines {

@@ -5,6 +5,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "cli/commands/admin/host_details.h"
+#include "cli/commands/admin/host_history.h"
 #include "cli/commands/admin/host_maintenance.h"
 #include "cli/commands/admin/maintenance_windows.h"
 #include "cli/commands/setup/host_notice.h"
@@ -360,13 +361,19 @@ void register_cluster(Registry* registry) {
                                 "  xce host n1          the same as 'xce host show n1'\n"
                                 "  xce host remove n1");
   host.app->require_subcommand(1);
-  const auto show_or_list = [](const Context& context, const std::string& name) {
-    return name.empty() ? run_hosts(context, {}) : show_host(context, name);
+  struct Shown {
+    std::string name;
+    HostHistoryOptions history;
   };
-  auto [show, shown] =
-      registry->add_with<std::string>("show", "show a host's state, resources and jobs",
-                                      "  xce host show n1", show_or_list, host.app);
-  show.app->add_option("HOST", shown, "the host (default: list all hosts)");
+  const auto show_or_list = [](const Context& context, const Shown& what) {
+    if (what.history.wanted) return show_host_history(context, what.name, what.history);
+    return what.name.empty() ? run_hosts(context, {}) : show_host(context, what.name);
+  };
+  auto [show, shown] = registry->add_with<Shown>(
+      "show", "show a host's state, resources and jobs",
+      "  xce host show n1\n  xce host show 'n[1-4]' --history --since 30d", show_or_list, host.app);
+  show.app->add_option("HOST", shown.name, "the host (default: list all hosts)");
+  add_host_history_options(show.app, &shown.history);
   const auto forget = [](const Context& context, const HostOptions& options) {
     return control_hosts(context, options.lost ? HostAction::kRemoveLost : HostAction::kRemove,
                          options);

@@ -8,6 +8,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "cli/commands.h"
+#include "cli/commands/admin/site_tables.h"
 #include "frontend/session/caller.h"
 #include "libxce/client/report_json.h"
 #include "libxce/client/usage_report.h"
@@ -22,6 +23,7 @@ namespace {
 
 struct UsageReportOptions : report::Options {
   bool csv = false;
+  const report::Topic* topic = nullptr;  // null: usage
 };
 
 // The row's cells with their columns. The report's total decides whether there are GPU columns.
@@ -88,6 +90,8 @@ absl::StatusOr<int> run_usage_report(const Context& context, const UsageReportOp
   if (context.json && options.csv) {
     return coded_status(absl::StatusCode::kInvalidArgument, code::kReportFormatConflict());
   }
+  if (options.topic != nullptr)
+    return show_site_report(context, *options.topic, options, options.csv);
   const int64_t now_ms = absl::ToUnixMillis(absl::Now());
   ASSIGN_OR_RETURN(const report::Query query, report::parse_query(options, now_ms));
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
@@ -109,9 +113,10 @@ absl::StatusOr<int> run_usage_report(const Context& context, const UsageReportOp
 
 void register_report(Registry* registry) {
   auto [command, options] = registry->add_with<UsageReportOptions>(
-      "report", "show who used what in a month or another period",
+      "report", "show usage, utilization, efficiency or failures in a period",
       "  xce report --month March\n  xce report --year 2026 --account physics --by user\n"
-      "  xce report --month 2026-03 --csv > march.csv",
+      "  xce report --month 2026-03 --csv > march.csv\n"
+      "  xce report --utilization --month last --by queue",
       run_usage_report);
   const auto add = [app = command.app](const char* names, std::string* to, const char* type,
                                        const char* help) {
@@ -123,12 +128,26 @@ void register_report(Registry* registry) {
   add("--since", &options.period.since, "TIME",
       "start of the period in UTC, such as 2026-03-01 or 7d");
   add("--until", &options.period.until, "TIME", "end of the period, which is not included");
-  add("--by", &options.by, "LIST", "group by account, user or queue (default: account,user)");
+  add("--by", &options.by, "LIST",
+      "group by account, user or queue (default: account,user); utilization by queue or pool");
   add("-A,--account", &options.account, "LIST", "only these accounts and their sub-accounts");
   add("-u,--user", &options.user, "LIST", "only these users");
   add("-q,--queue", &options.queue, "LIST", "only these queues");
   add("--tag", &options.tag, "KEY[=VALUE]", "only jobs with these tags, summed from the history");
   command.app->add_flag("--csv", options.csv, "print CSV for a spreadsheet");
+  std::vector<CLI::Option*> topics;
+  for (const auto& [topic, help] :
+       {std::pair(&report::utilization_topic(),
+                  "show how much of the hosts was allocated, idle, reserved, drained or down"),
+        std::pair(&report::efficiency_topic(), "show how much of their allocations the jobs used"),
+        std::pair(&report::failures_topic(),
+                  "show the hours lost to hosts, restarts and preemption")}) {
+    CLI::Option* const flag = command.app->add_flag_callback(
+        std::string("--") + topic->name, [to = &options.topic, chosen = topic] { *to = chosen; },
+        help);
+    for (CLI::Option* const other : topics) flag->excludes(other);
+    topics.push_back(flag);
+  }
 }
 
 }  // namespace xce::cli

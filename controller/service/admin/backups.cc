@@ -55,20 +55,20 @@ void Backups::on_ready(const Request& request,
   replies_->send(request, std::move(reply));
 }
 
-void Backups::read(const Request& request) {
+bool Backups::read(const Request& request) {
   const auto& position = std::get<BackupPosition>(request.what);
   const auto found = open_.find(request.conn);
   if (found == open_.end() || found->second.id != position.id ||
       found->second.offset != position.offset) {
     replies_->fail(request, code::kBackupGone());
-    return;
+    return false;
   }
   Download& download = found->second;
   auto data = download.source->read(download.offset, kPieceBytes);
   if (!data.ok()) {
     replies_->fail(request, coded_text_of(data.status(), code::kBackupReadFailed));
     open_.erase(found);
-    return;
+    return false;
   }
   download.crc = crc32c(download.crc, *data);
   BackupPart body;
@@ -79,10 +79,12 @@ void Backups::read(const Request& request) {
   body.crc = download.crc;
   download.offset += data->size();
   body.data = *std::move(data);
-  if (download.offset >= body.total) open_.erase(found);
+  const bool is_last = download.offset >= body.total;
+  if (is_last) open_.erase(found);
   Answer reply = replies_->answer_to(request);
   reply.body = std::move(body);
   replies_->send(request, std::move(reply));
+  return is_last;
 }
 
 }  // namespace xce::service

@@ -25,8 +25,8 @@ class Backups {
   // Serves a backup request. The backup contains every write acknowledged before the request, and
   // replaces any that is open on the same connection.
   void begin(const Request& request);
-  // Serves a backupRead request.
-  void read(const Request& request);
+  // Serves a backupRead request. Returns whether that was the backup's last piece.
+  bool read(const Request& request);
   void on_closed(ConnId conn) { open_.erase(conn); }
 
  private:

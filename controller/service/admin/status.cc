@@ -60,6 +60,7 @@ ClusterStatus StatusReporter::cluster_status() const {
   status.version = version_text(state_->version());
   status.slurm_release = state_->slurm_release();
   status.cluster_name = state_->cluster_name();
+  status.last_backup_ms = state_->last_backup_ms();
   status.disk = node_->disk();
   if (!node_->serving() || !scheduler_->gone()) status.scheduler = state_->scheduler().name;
   status.alarms = alarms_->list();

@@ -28,6 +28,7 @@ struct Telemetry {
   std::array<uint64_t, kJobStates> jobs{};  // by JobState; ended ones as far as they are remembered
   std::array<uint64_t, 4> hosts{};          // by HostState
   std::array<uint64_t, 2> gpus{};           // healthy, and out of service
+  std::map<Role, int64_t> certificate_ends_s;  // see CertificateExpiry
   std::map<std::pair<OpCode, int32_t>, uint64_t> requests;  // answered, by status; ever
   uint64_t elections = 0;                                   // times that a leader became known
   Histogram proposal_commands;                              // commands of one entry proposed

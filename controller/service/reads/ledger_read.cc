@@ -10,24 +10,40 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "model/codes/ledger.h"
 #include "model/codes/service.h"
 #include "model/types/size.h"
 
 namespace xce::service {
 namespace {
 
+constexpr size_t kMaxLedgerHostsBytes = 4096;
+
 // Carries the first page's time to the later pages. These texts sort as their keys do.
-std::string ledger_cursor(int64_t now_ms, const state::LedgerKey& key) {
-  return absl::StrCat(now_ms, ",", absl::BytesToHexString(key.account), ",",
-                      absl::BytesToHexString(key.user), ",", absl::BytesToHexString(key.queue));
+std::string ledger_cursor(int64_t now_ms, const std::vector<std::string>& key) {
+  std::string cursor = absl::StrCat(now_ms);
+  for (const std::string& name : key) absl::StrAppend(&cursor, ",", absl::BytesToHexString(name));
+  return cursor;
 }
 
-std::optional<state::LedgerKey> parse_ledger_cursor(const std::string& cursor, int64_t* now_ms) {
-  if (cursor.size() > 3 * state::kMaxLedgerKeyBytes) return std::nullopt;
-  const std::vector<std::string> parts = absl::StrSplit(cursor, ',');
-  if (parts.size() != 4 || !absl::SimpleAtoi(parts[0], now_ms) || *now_ms < 0) return std::nullopt;
-  return state::LedgerKey{absl::HexStringToBytes(parts[1]), absl::HexStringToBytes(parts[2]),
-                          absl::HexStringToBytes(parts[3])};
+// Returns no names for an invalid cursor.
+std::vector<std::string> parse_ledger_cursor(const std::string& cursor, int64_t* now_ms) {
+  if (cursor.size() > 3 * state::kMaxTallyKeyBytes) return {};
+  std::vector<std::string> key = absl::StrSplit(cursor, ',');
+  if (!absl::SimpleAtoi(key[0], now_ms) || *now_ms < 0) return {};
+  key.erase(key.begin());
+  for (std::string& name : key) name = absl::HexStringToBytes(name);
+  return key;
+}
+
+LedgerPage read_usage_page(const VisibleState& state, const LedgerQuery& query, int64_t now_ms,
+                           std::vector<std::string>* key) {
+  std::optional<state::LedgerKey> position;
+  if (!key->empty()) position = {(*key)[0], (*key)[1], (*key)[2]};
+  LedgerPage page = state.usage(query, now_ms, &position);
+  key->clear();
+  if (position) *key = {position->account, position->user, position->queue};
+  return page;
 }
 
 // The position is the number of the last correction on the previous page.
@@ -63,15 +79,25 @@ void answer_ledger(const VisibleState& state, int64_t time_ms, const Request& re
   const auto& query = std::get<LedgerQuery>(request.what);
   if (query.since_ms < 0 || (query.until_ms != 0 && query.until_ms < query.since_ms))
     return answer->refuse(code::kLedgerPeriodInvalid());
-  if (query.corrections) return answer_corrections(state, query, request.after, answer);
+  const bool of_usage = query.book == LedgerBook::kUsage;
+  if (of_usage && query.corrections) return answer_corrections(state, query, request.after, answer);
+  if (query.hosts.size() > kMaxLedgerHostsBytes)
+    return answer->refuse(code::kLedgerHostsTooLong(kMaxLedgerHostsBytes));
+  const absl::StatusOr<HostNames> hosts = HostNames::parse(query.hosts);
+  if (!hosts.ok()) return answer->refuse(code::kLedgerHostsInvalid(hosts.status().message()));
+  for (const auto* const list : {&query.accounts, &query.users, &query.queues})
+    if (!std::is_sorted(list->begin(), list->end()))
+      return answer->refuse(code::kLedgerNamesUnsorted());
   int64_t now_ms = std::max(time_ms, state.now_ms());
-  std::optional<state::LedgerKey> position;
+  std::vector<std::string> key;
   if (!request.after.empty()) {
-    position = parse_ledger_cursor(request.after, &now_ms);
-    if (!position) return answer->refuse(code::kLedgerCursorInvalid());
+    key = parse_ledger_cursor(request.after, &now_ms);
+    if (key.size() != (query.book >= LedgerBook::kHostLosses ? 1 : 3))
+      return answer->refuse(code::kLedgerCursorInvalid());
   }
-  LedgerPage page = state.usage(query, now_ms, &position);
-  if (position) answer->next_after = ledger_cursor(now_ms, *position);
+  LedgerPage page = of_usage ? read_usage_page(state, query, now_ms, &key)
+                             : state.book({query, *hosts, now_ms}, &key);
+  if (!key.empty()) answer->next_after = ledger_cursor(now_ms, key);
   answer->bytes = static_cast<int64_t>(encoded_bytes(page));
   answer->body = std::move(page);
 }

@@ -103,6 +103,13 @@ LedgerPage VisibleState::usage(const LedgerQuery& query, int64_t now_ms,
   return state::read_ledger(state_.ledger(), query, now_ms, position, viewer_);
 }
 
+LedgerPage VisibleState::book(const state::BookQuery& asked,
+                              std::vector<std::string>* position) const {
+  if (asked.query.book == LedgerBook::kHostPeriods)
+    return state::read_host_periods(state_.books(), state_.host_history(), asked, position);
+  return state::read_tallies(state_.books(), asked, viewer_, position);
+}
+
 void VisibleState::visit_corrections(absl::FunctionRef<bool(const LedgerCorrection&)> visit) const {
   for (const LedgerCorrection& one : state_.ledger().head().corrections)
     if (authz::sees_usage(viewer_, one.account, one.user) && !visit(one)) return;

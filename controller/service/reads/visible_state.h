@@ -52,6 +52,8 @@ class VisibleState {
   std::vector<User> users(const std::string& after, size_t most) const;
   LedgerPage usage(const LedgerQuery& query, int64_t now_ms,
                    std::optional<state::LedgerKey>* position) const;
+  // Reads any other book of the ledger.
+  LedgerPage book(const state::BookQuery& asked, std::vector<std::string>* position) const;
   void visit_corrections(absl::FunctionRef<bool(const LedgerCorrection&)> visit) const;
   AccessInfo access(ApiToken token) const;
 

@@ -354,6 +354,12 @@ void WriteHandler::add_own(Op op) {
   writes_.add(std::move(command), Waiter{}, us);
 }
 
+void WriteHandler::note_backup() {
+  if (!node_->serving() || !state::rule::kBooks.holds_at(state_->version())) return;
+  writes_.note_backup();
+  add_own(Tick{});
+}
+
 void WriteHandler::propose(uint64_t now_ms) {
   if (awaits_version() && writes_.idle()) {
     update_common_version();
@@ -364,14 +370,15 @@ void WriteHandler::propose(uint64_t now_ms) {
   writes_.propose(now_ms, time_->time_ms(), common_version_);
 }
 
-// Whether an occurrence has ended since the last check. Checks once per second.
-bool WriteHandler::reservation_has_ended() {
+// Whether an occurrence has begun or ended since the last check. Checks once per second.
+bool WriteHandler::reservation_has_turned() {
   const int64_t time_ms = time_->time_ms();
   if (time_ms / 1000 == reservations_checked_ms_ / 1000) return false;
   const int64_t since_ms = std::exchange(reservations_checked_ms_, time_ms);
   const auto& all = state_->reservations();
   return std::any_of(all.begin(), all.end(), [&](const auto& entry) {
-    return Timetable(entry.second).next(since_ms).end_ms <= time_ms;
+    const Occurrence next = Timetable(entry.second).next(since_ms);
+    return (next.start_ms > since_ms ? next.start_ms : next.end_ms) <= time_ms;
   });
 }
 
@@ -389,7 +396,7 @@ bool WriteHandler::service_is_due() {
 void WriteHandler::add_ticks(uint64_t now_ms) {
   if (common_version_ > state_->version()) add_own(Tick{});
   if (pending_step_ms(*time_, *state_) != 0) add_own(Tick{});
-  if (reservation_has_ended()) add_own(Tick{});
+  if (reservation_has_turned()) add_own(Tick{});
   if (service_is_due()) add_own(Tick{});
   constexpr uint64_t kDeadlineTickMs = 10'000;
   const uint64_t passed_ms = now_ms - last_tick_ms_;
@@ -397,7 +404,9 @@ void WriteHandler::add_ticks(uint64_t now_ms) {
   const auto stats = state_->stats();
   if (passed_ms < options_->tick_ms && stats.deadlines == 0) return;
   last_tick_ms_ = now_ms;
-  if (stats.sessions + stats.deadlines + stats.running + state_->reservations().size() > 0)
+  // Without entries, the ledger would take the capacity of idle hosts for unknown.
+  if (stats.sessions + stats.deadlines + stats.running + state_->reservations().size() > 0 ||
+      !state_->hosts().empty())
     add_own(Tick{});
 }
 

@@ -40,6 +40,8 @@ class WriteHandler {
   void preview(Request request);
   // Queues an operation of the controller itself.
   void add_own(Op op);
+  // Records in the state that a client has read a backup to its end.
+  void note_backup();
   // Queues an empty command when one is needed to raise the cluster version or to expire sessions.
   void add_ticks(uint64_t now_ms);
   // Restarts the interval between the commands that expire sessions.
@@ -59,7 +61,7 @@ class WriteHandler {
   const Writes& queue() const { return writes_; }
 
  private:
-  bool reservation_has_ended();
+  bool reservation_has_turned();
   bool service_is_due();
   // These return false after answering the request with an error.
   bool check_request(const Request& request);

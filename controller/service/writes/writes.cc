@@ -85,6 +85,7 @@ void Writes::propose_entry() {
     entry.commands.push_back(std::move(added.command));
   }
   if (entry.commands.empty()) return;
+  entry.backup_taken = std::exchange(backup_taken_, false);
   commands_.add(static_cast<double>(entry.commands.size()));
   ++under_way_;
   under_way_bytes_ += proposal->bytes;
@@ -122,6 +123,7 @@ void Writes::done(const Proposal& proposal, const ProposalResult& result) {
 void Writes::refuse_added() {
   Fate fate;
   fate.kind = Fate::kNotApplied;
+  backup_taken_ = false;
   while (!added_.empty()) done_(added_.take(0).second.waiter, fate);
 }
 

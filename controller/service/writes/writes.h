@@ -58,6 +58,8 @@ class Writes {
   }
   // The Entry::cluster_id of the following proposals.
   void set_cluster_id(uint64_t id) { cluster_id_ = id; }
+  // Sets Entry::backup_taken in the next proposal.
+  void note_backup() { backup_taken_ = true; }
   // Takes back what was added and not proposed: each waiter gets kNotApplied.
   void refuse_added();
   // Nothing is added or under way.
@@ -98,6 +100,7 @@ class Writes {
   int64_t wall_ms_ = 0, clock_offset_ms_ = 0, serving_since_ms_ = 0;
   ClusterVersion version_ = 0;
   uint64_t cluster_id_ = 0;
+  bool backup_taken_ = false;
   Histogram commands_{{1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 4096}};
 };
 

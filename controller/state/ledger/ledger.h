@@ -107,16 +107,18 @@ void each_value(const LedgerMeter& meter, const Add& add) {
 }
 // Of each series at most `count` points, from a place that the seed chooses.
 template <typename Add>
+void each_point(const LedgerSeries& series, const Add& add, size_t count, uint32_t seed) {
+  add(series.size());
+  for (size_t i = 0; i < series.size() && i < count; ++i) {
+    const LedgerPoint& point = series[(seed + i) % series.size()];
+    add(point.first, point.last, point.change, point.amount);
+  }
+}
+template <typename Add>
 void each_value(const LedgerLine& line, const Add& add, size_t count = SIZE_MAX,
                 uint32_t seed = 0) {
   add(line.gpu_types, line.reset);
-  for (const LedgerSeries& series : line.columns) {
-    add(series.size());
-    for (size_t i = 0; i < series.size() && i < count; ++i) {
-      const LedgerPoint& point = series[(seed + i) % series.size()];
-      add(point.first, point.last, point.change, point.amount);
-    }
-  }
+  for (const LedgerSeries& series : line.columns) each_point(series, add, count, seed);
 }
 
 class Ledger {

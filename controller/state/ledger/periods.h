@@ -23,6 +23,11 @@ struct LedgerPeriods {
   LedgerTime start_of(LedgerTime time) const;
   // The boundary up to `now` that is nearest to the start of the hour of `time`, a past time.
   LedgerTime nearest(LedgerTime time, LedgerTime now) const;
+  // The same in milliseconds. The present and the future give `now_ms`.
+  int64_t nearest_ms(int64_t time_ms, int64_t now_ms) const {
+    if (time_ms >= now_ms) return now_ms;
+    return int64_t{nearest(ledger_time(time_ms), ledger_time(now_ms))} * 1000;
+  }
   // Gives up some of the least useful boundaries.
   void coarsen(LedgerTime now);
 

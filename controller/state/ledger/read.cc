@@ -23,11 +23,6 @@ uint64_t usage_ahead(const LedgerSeries& series, LedgerTime from) {
   return all - std::min(all, saturating_multiply(final_rate(series), series.back().last - from));
 }
 
-int64_t boundary_ms(const Ledger& ledger, int64_t time_ms, int64_t now_ms) {
-  if (time_ms >= now_ms) return now_ms;
-  return int64_t{ledger.head().periods.nearest(ledger_time(time_ms), ledger_time(now_ms))} * 1000;
-}
-
 uint64_t counted_in(const LedgerLine& line, LedgerLine::Counter counter, const LedgerPage& page) {
   const int64_t last_ms = page.until_ms == page.now_ms ? page.now_ms : page.until_ms - 1;
   uint64_t value = 0;
@@ -99,8 +94,9 @@ LedgerPage read_ledger(const Ledger& ledger, const LedgerQuery& query, int64_t n
   LedgerPage page;
   page.now_ms = now_ms;
   page.began_ms = ledger.head().began_ms;
-  page.since_ms = boundary_ms(ledger, query.since_ms, now_ms);
-  page.until_ms = query.until_ms == 0 ? now_ms : boundary_ms(ledger, query.until_ms, now_ms);
+  const LedgerPeriods& periods = ledger.head().periods;
+  page.since_ms = periods.nearest_ms(query.since_ms, now_ms);
+  page.until_ms = query.until_ms == 0 ? now_ms : periods.nearest_ms(query.until_ms, now_ms);
   auto it =
       skip_hidden(ledger, viewer, ledger.lines().lower_bound(position->value_or(LedgerKey())));
   position->reset();

@@ -98,6 +98,23 @@ uint64_t usage_in(const LedgerSeries& series, LedgerSpan span) {
   return sum;
 }
 
+std::vector<uint64_t> usage_by_interval(const LedgerSeries& series,
+                                        const std::vector<LedgerTime>& bounds) {
+  std::vector<uint64_t> sums(bounds.size() - 1);
+  size_t i = 0;
+  each_part(series, {bounds.front(), bounds.back()}, [&](LedgerSpan part, uint64_t usage) {
+    while (bounds[i + 1] <= part.from) ++i;
+    for (; bounds[i + 1] < part.to; part.from = bounds[++i]) {
+      const uint64_t share = absl::Uint128Low64(absl::uint128(usage) * (bounds[i + 1] - part.from) /
+                                                (part.to - part.from));
+      sums[i] = saturating_add(sums[i], share);
+      usage -= share;
+    }
+    sums[i] = saturating_add(sums[i], usage);
+  });
+  return sums;
+}
+
 uint64_t decayed_usage_in(const LedgerSeries& series, LedgerSpan span, LedgerTime now,
                           uint32_t half_life_s) {
   constexpr uint64_t kHalfLivesToZero = 64;

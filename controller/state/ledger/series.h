@@ -43,6 +43,9 @@ void merge_points(const MergeRule& rule, size_t count, LedgerSeries* series);
 
 // Exact if no point extends across an end of the span. Adjacent spans always add up.
 uint64_t usage_in(const LedgerSeries& series, LedgerSpan span);
+// The same between each two of the ascending `bounds`, of which there are at least two.
+std::vector<uint64_t> usage_by_interval(const LedgerSeries& series,
+                                        const std::vector<LedgerTime>& bounds);
 // Usage counts half for each half-life that has passed until `now`, which is not before span.to.
 uint64_t decayed_usage_in(const LedgerSeries& series, LedgerSpan span, LedgerTime now,
                           uint32_t half_life_s);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/queries/present_capacity.h"
 #include "model/fit/parts.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/pauses.h"
@@ -298,6 +299,23 @@ void check_host(const Tables& tables, const Host& host, const Host& counted, Fau
                 holder, " among ", host.running_jobs);
 }
 
+void check_books(const Tables& tables, Faults& faults) {
+  if (tables.books.head().began == 0) return;
+  HostCapacity capacity(tables.queues);
+  count_all_hosts(tables, &capacity);
+  faults.unless(tables.books.has_capacity(capacity.take_changes()),
+                "the recorded capacity does not match the hosts");
+  size_t open = 0;
+  for (const auto& [name, periods] : tables.host_history.all()) {
+    if (periods.back().end_ms != 0) continue;
+    ++open;
+    const Host* const host = tables.hosts.find(name);
+    faults.unless(host != nullptr && condition_of(*host) == periods.back().condition, "host ", name,
+                  " is not in its recorded condition");
+  }
+  faults.unless(open == tables.hosts.all().size(), "a host has no recorded condition");
+}
+
 void check_ledger(const Tables& tables, Faults& faults) {
   faults.unless(tables.ledger.is_consistent(), "the ledger does not match the running attempts");
   for (const auto& [id, meter] : tables.ledger.meters()) {
@@ -345,6 +363,7 @@ std::vector<std::string> find_faults(const Tables& tables) {
   check_unfenced(tables, faults);
   check_pools(tables, faults);
   check_ledger(tables, faults);
+  check_books(tables, faults);
   check_sessions(tables.sessions, faults);
   for (const JobId id : tables.requeue_wanted) {
     const Job* job = tables.jobs.find(id);

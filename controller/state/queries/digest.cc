@@ -14,6 +14,7 @@ namespace xce::state {
 namespace {
 
 constexpr size_t kSampleWords = 32'768;  // of each table: about 150 small jobs
+constexpr size_t kPointsPerSeries = 64;
 
 // A part of each table. The seed chooses where the parts begin.
 class Sample {
@@ -38,6 +39,7 @@ class Sample {
     add_part(tables.keys.all(),
              [this](const auto& entry) { hash_.all(entry.first, entry.second.size()); });
     add_ledger(tables);
+    if (tables.books.head().began != 0) add_books(tables);
     if (!tables.removed_workers.empty()) add_part(tables.removed_workers, whole);
     if (!tables.services.empty())
       add_part(tables.services, [this](const auto& entry) { hash_.add(entry.second.record); });
@@ -123,8 +125,17 @@ class Sample {
     });
   }
 
+  void add_books(const Tables& tables) {
+    const auto add = [this](const auto&... values) { hash_.all(values...); };
+    add(tables.books.points(), tables.host_history.size(), tables.last_backup_ms);
+    each_value(tables.books.head(), add);
+    add_part(tables.books.tallies(), [&](const auto& entry) {
+      each_value(entry.first, entry.second, add, kPointsPerSeries, static_cast<uint32_t>(draw()));
+    });
+    add_part(tables.host_history.all(), [&](const auto& entry) { add(entry.second.back()); });
+  }
+
   void add_ledger(const Tables& tables) {
-    constexpr size_t kPointsPerSeries = 64;
     const Ledger& ledger = tables.ledger;
     const auto add = [this](const auto&... values) { hash_.all(values...); };
     add(ledger.points());

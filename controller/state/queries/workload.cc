@@ -17,6 +17,15 @@ namespace {
 // Records and allocations that one page visits: about a millisecond.
 constexpr size_t kMaxWorkloadVisits = 4000;
 
+// The newest interval is still being filled, unless it is the first.
+void add_gpu_use(const GpuUsage& usage, WorkloadRow* row) {
+  const size_t intervals = std::min(usage.measured_ms.size(), usage.busy_ms.size());
+  if (intervals == 0 || usage.interval_s == 0) return;
+  const size_t full = std::max<size_t>(intervals, 2) - 2;
+  row->measured_milli_gpus += usage.measured_ms[full] / usage.interval_s;
+  row->busy_milli_gpus += usage.busy_ms[full] / usage.interval_s;
+}
+
 void add_to_row(const Job& job, int64_t now_ms, WorkloadRow* row) {
   row->jobs += job.tasks;
   if (row->waiting) {
@@ -24,6 +33,7 @@ void add_to_row(const Job& job, int64_t now_ms, WorkloadRow* row) {
     row->oldest_ms = row->oldest_ms == 0 ? since_ms : std::min(row->oldest_ms, since_ms);
     return;
   }
+  add_gpu_use(job.attempts->gpu_usage, row);
   for (const Alloc& alloc : job.allocs) {
     row->cpus += alloc.cpus;
     row->memory_mb += alloc.memory_mb;

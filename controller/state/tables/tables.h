@@ -15,6 +15,9 @@
 #include "controller/state/compat/meanings.h"
 #include "controller/state/compat/release_0_1.h"
 #include "controller/state/compat/rules.h"
+#include "controller/state/ledger/books.h"
+#include "controller/state/ledger/host_capacity.h"
+#include "controller/state/ledger/host_history.h"
 #include "controller/state/ledger/ledger.h"
 #include "controller/state/tables/active_scheduler.h"
 #include "controller/state/tables/bounds.h"
@@ -51,6 +54,10 @@ struct Tables {
   CertificateTable certificates;
   ServiceTable services;
   Ledger ledger;
+  Books books;
+  HostHistory host_history;
+  HostCapacity capacity;       // derived
+  int64_t last_backup_ms = 0;  // see ClusterStatus
   JobTable jobs{&queues};
   HostTable hosts;
   HostWeights host_weights;

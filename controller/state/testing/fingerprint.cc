@@ -34,6 +34,14 @@ void add_ledger(FieldHash& digest, const Ledger& ledger) {
   }
 }
 
+void add_books(FieldHash& digest, const Tables& tables) {
+  const auto add = [&digest](const auto&... values) { digest.all(values...); };
+  add(tables.last_backup_ms, tables.host_history.deleted_until_ms());
+  each_value(tables.books.head(), add);
+  for (const auto& [key, tally] : tables.books.tallies()) each_value(key, tally, add);
+  for (const auto& [name, periods] : tables.host_history.all()) add(periods);
+}
+
 }  // namespace
 
 std::string State::fingerprint() const {
@@ -64,6 +72,7 @@ std::string State::fingerprint() const {
   for (const auto& [name, reservation] : tables.reservations) digest.add(reservation);
   for (const auto& [key, policy] : tables.policies.all()) digest.add(policy);
   add_ledger(digest, tables.ledger);
+  if (tables.books.head().began != 0) add_books(digest, tables);
   add_sessions(digest, tables.sessions);
   digest.all(tables.limits.each(), tables.limits.all());
   for (const auto& [user, own] : tables.limits.own()) digest.all(user, own.mask, own.limits);

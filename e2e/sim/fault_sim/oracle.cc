@@ -34,6 +34,7 @@ std::string Oracle::sender_of(const Identity& who) {
 
 void Oracle::begin_with(state::State* state) {
   model_.swap(*state);
+  books_.begin_with(model_);
   entries_[model_.applied()] = 0;
   last_job_ = model_.next_job() - 1;
 }
@@ -76,6 +77,7 @@ void Oracle::apply_to_model(uint64_t index, std::string_view bytes) {
   bool had_administrators = !model_.access().administrators.empty();
   const state::Applied applied = model_.apply(index, entry);
   had_administrators = had_administrators || !model_.access().administrators.empty();
+  books_.applied(entry, model_);
   if (observer_) observer_(entry, applied);
   for (size_t i = 0; i < entry.commands.size(); ++i) {
     const Command& command = entry.commands[i];

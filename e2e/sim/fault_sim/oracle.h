@@ -26,6 +26,7 @@
 #include <utility>
 
 #include "controller/state/state.h"
+#include "e2e/sim/fault_sim/books_checker.h"
 #include "e2e/sim/fault_sim/network.h"
 #include "e2e/sim/fault_sim/world.h"
 
@@ -88,6 +89,7 @@ class Oracle {
 
   World* const world_;
   state::State model_;
+  BooksChecker books_{world_};
   Observer observer_;
   std::map<HostId, Index> nodes_;       // that run, and the last entry each has applied
   std::map<uint64_t, HostId> leaders_;  // by term

@@ -67,9 +67,11 @@ class ReportTest(unittest.TestCase):
 
     def test_sreport_agrees(self) -> None:
         cpu, gpu = used_s("science", "cpu"), used_s("science", "gres/gpu")
+        held = report("--utilization")["total"]["allocated_s"]
+        self.assertGreaterEqual(held["cpu"], cpu)
         self.assertEqual(
             sreport("-T gres/gpu,cpu cluster utilization format=tresname,allocated"),
-            [f"gres/gpu|{gpu}", f"cpu|{cpu}"],
+            [f"gres/gpu|{held['gres/gpu']}", f"cpu|{held['cpu']}"],
         )
         self.assertEqual(
             sreport("-T gres/gpu cluster accountutil tree format=account,login,used")[:4],

@@ -42,7 +42,7 @@ def a_drained_host_is_selected_and_has_an_event(folder: pathlib.Path) -> None:
     cases.sh("scontrol update nodename=n1 state=drain reason=fan", folder)
     try:
         expect(folder, "sinfo -h -p normal -t '~drain&~RESERVED' -o %N", "n[2-4]")
-        events = "sacctmgr -nP show events start=now-1days format=nodename,state,reason 2>/dev/null"
+        events = "sacctmgr -nP show events states=drain format=nodename,state,reason 2>/dev/null"
         expect(folder, events, "n1|DRAIN|fan")
         expect(folder, f"{events} nodes=n2", "")
     finally:

@@ -187,6 +187,8 @@ void follow_clock(ApplyContext& context, const Entry& entry) {
   context.now_ms = tables.now_ms;
   if (!follows && !rule::kClockSteps.holds_at(entry.version)) return;
   tables.ledger.follow_clock(entry.clock_offset_ms, step_ms / 1000);
+  if (tables.books.head().began != 0)
+    tables.books.advance(ledger_time(context.now_ms), step_ms / 1000);
   if (step_ms != 0) {
     ClockStep step(&context, step_ms);
     step.move_jobs();

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "controller/state/compat/default_grace.h"
+#include "controller/state/operations/site/attempt_tallies.h"
 #include "controller/state/operations/site/footprints.h"
 #include "controller/state/tables/tables.h"
 #include "model/accounting/budget.h"
@@ -215,7 +216,8 @@ void charge_dropped_host(ApplyContext& context, const Job& job, const Alloc& dro
   charge_budgets(context, job.spec, tables.ledger.release(job.id, kept, {seconds}), seconds);
 }
 
-void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms) {
+void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms,
+                    bool restarts) {
   Tables& tables = context.tables;
   if (job.spec.step) return;
   const bool lost = outcome == JobState::kLost;
@@ -226,7 +228,12 @@ void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int
                       use_of_attempt(job, outcome)};
   if (job.attempts->checkpoint_attempt == job.attempt)
     how.checkpoint = ledger_time(job.attempts->checkpoint_ms);
-  charge_budgets(context, job.spec, tables.ledger.release(job.id, {}, how), how.seconds);
+  const int64_t saved_s = tables.ledger.meters().at(job.id).seconds_until(how.checkpoint);
+  const Resources rates = tables.ledger.release(job.id, {}, how);
+  charge_budgets(context, job.spec, rates, how.seconds);
+  tally_efficiency(tables, job, end_ms);
+  const auto lost_s = static_cast<uint64_t>(std::max<int64_t>(how.seconds - saved_s, 0));
+  tally_loss(tables, job, {outcome, restarts, rates, lost_s});
 }
 
 void charge_span(ApplyContext& context, const JobSpec& spec, const std::vector<Alloc>& allocs,

@@ -34,7 +34,9 @@ void cancel_charge(ApplyContext& context, const Job& job);
 // Charges a host that a continuing attempt gives up now. The job must still have it.
 void charge_dropped_host(ApplyContext& context, const Job& job, const Alloc& dropped);
 // Charges the attempt of a job that ends now. The job must still have its times and hosts.
-void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms);
+// restarts: the job waits again afterwards.
+void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms,
+                    bool restarts);
 
 // Charges a job for hosts that it has had outside its attempts.
 void charge_span(ApplyContext& context, const JobSpec& spec, const std::vector<Alloc>& allocs,

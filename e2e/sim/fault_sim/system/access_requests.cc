@@ -253,7 +253,9 @@ std::string read_everything(Caller& caller) {
   std::vector<Policy> policies;
   client::policies(context, &policies);
   LedgerQuery query;
-  query.corrections = caller.random.one_in(3);
+  const uint64_t choice = caller.random.below(9);
+  query.corrections = choice < 3;
+  if (choice > 3) query.book = static_cast<LedgerBook>(choice - 3);
   LedgerPage usage;
   client::ledger(context, query, &usage);
   read_tokens(caller);

@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_split.h"
+#include "model/report/tallies.h"
 
 namespace xce::sim {
 namespace {
@@ -73,6 +74,13 @@ class MessageCheck {
     if (body.isLedger()) {
       for (const auto row : body.getLedger().getRows())
         check_record(&Rights::sees_usage, {text(row.getAccount()), text(row.getUser())});
+      for (const auto row : body.getLedger().getTallies()) {
+        const std::string first = text(row.getAmounts()[0].getResource());
+        const auto& parts = report::kCapacityPartNames;
+        if (const auto key = row.getKey();
+            key.size() == 3 && std::find(parts.begin(), parts.end(), first) == parts.end())
+          check_record(&Rights::sees_usage, {text(key[0]), text(key[1])});
+      }
       for (const auto one : body.getLedger().getCorrections())
         check_record(&Rights::sees_usage, {text(one.getAccount()), text(one.getUser())});
     }

@@ -23,6 +23,7 @@
 #include "controller/state/operations/jobs/attempts/restored_attempts.h"
 #include "controller/state/operations/jobs/steps/failed_tasks.h"
 #include "controller/state/operations/jobs/steps/lost_steps_0_6.h"
+#include "controller/state/operations/site/attempt_tallies.h"
 #include "controller/state/tables/roles.h"
 #include "model/codes/devices.h"
 #include "model/codes/jobs.h"
@@ -410,7 +411,7 @@ void finish_attempt(ApplyContext& context, Job& job) {
     log.outcome_reason.clear();
   });
   if (!restart.refusal.empty()) end.reason = extended(end.reason, restart.refusal);
-  end_job(context, job, end.outcome, end.time_ms, end.reason);
+  end_job(context, job, end.outcome, end.time_ms, end.reason, restart.wanted);
   job.why = end.why;
   if (is_completing(job)) edit_attempts(job, [](AttemptLog& log) { log.completing_ms = 0; });
   if (!restart.wanted) return;
@@ -479,6 +480,7 @@ void add_step_usage(ApplyContext& context, const Job& step) {
   };
   if (!job.allocs.empty()) {
     if (!lacks_earlier_steps(context.tables, job, &step)) {
+      tally_late_step(context.tables, job, with_step(job.usage));
       job.usage = with_step(job.usage);
       if (!job.attempts->usage_has_steps)
         edit_attempts(job, [](AttemptLog& log) { log.usage_has_steps = true; });
@@ -490,6 +492,7 @@ void add_step_usage(ApplyContext& context, const Job& step) {
         (!script_has_ended(job) || job.attempts->unconfirmed))
       edit_attempts(job, [](AttemptLog& log) { log.outcome_why = Why::kMemory; });
   } else if (!job.attempts->earlier.empty()) {
+    tally_late_step(context.tables, job, with_step(job.attempts->earlier.back().usage));
     edit_attempts(job, [&](AttemptLog& log) {
       log.earlier.back().usage = with_step(log.earlier.back().usage);
       log.earlier_cpu_ms += step.usage->cpu_ms;

@@ -113,9 +113,10 @@ void release_hosts(ApplyContext& context, Job& job) {
     edit_attempts(job, [](AttemptLog& log) { log.job_hosts.clear(); });
 }
 
-void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, CodedText reason) {
+void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, CodedText reason,
+             bool restarts) {
   end_pause(context, job, end_ms);
-  if (has_hosts(job.state)) charge_attempt(context, job, outcome, end_ms);
+  if (has_hosts(job.state)) charge_attempt(context, job, outcome, end_ms, restarts);
   if (has_hosts(job.state)) release_hosts(context, job);
   context.tables.jobs.set_state(job, outcome);
   list_dropped_hosts_again(context.tables.jobs, job);
@@ -206,7 +207,7 @@ void give_back(ApplyContext& context, Job& job, CodedText reason) {
   const int64_t eligible_ms = job.eligible_ms;
   context.tables.requeue_wanted.erase(job.id);
   if (context.tables.follows(rule::kLedger))
-    charge_attempt(context, job, JobState::kLost, context.now_ms);
+    charge_attempt(context, job, JobState::kLost, context.now_ms, /*restarts=*/true);
   release_hosts(context, job);
   std::vector<uint32_t> signals = job.attempts->pending_signals;
   wait_again(context, job, std::move(reason));

@@ -12,7 +12,9 @@ namespace xce::state {
 
 void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs);  // waiting -> STARTING
 void release_hosts(ApplyContext& context, Job& job);  // gives back what it holds; the record stays
-void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, CodedText reason);
+// restarts: the caller lets the job wait again afterwards.
+void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, CodedText reason,
+             bool restarts = false);
 // A job ended, or gave up its hosts: its steps are killed.
 void kill_steps(ApplyContext& context, const Job& job);
 // Starts or releases what has waited for the end of this step.

@@ -1,0 +1,94 @@
+#include "controller/state/operations/site/attempt_tallies.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/numeric/int128.h"
+#include "controller/state/operations/site/charges.h"
+#include "model/types/gpu_series.h"
+
+namespace xce::state {
+namespace {
+
+TallyKey tally_key_of(const Tables& tables, LedgerBook book, const JobSpec& spec) {
+  const LedgerKey key = ledger_key_of(tables, spec);
+  return {book, {key.account, key.user, key.queue}};
+}
+
+// The time for which the attempt ran, or 0 if it has no measurements.
+uint64_t measured_ms(int64_t start_ms, int64_t end_ms, uint64_t suspended_ms, const Usage& usage) {
+  if (usage.wall_ms == 0 || start_ms == 0 || end_ms <= start_ms) return 0;
+  const auto elapsed_ms = static_cast<uint64_t>(end_ms - start_ms);
+  return elapsed_ms - std::min(elapsed_ms, suspended_ms);
+}
+
+uint64_t mib_seconds(uint64_t kb, uint64_t ms) {
+  const absl::uint128 product = absl::uint128(kb) * ms / (1024 * 1000);
+  return absl::Uint128Low64(std::min<absl::uint128>(product, UINT64_MAX));
+}
+
+std::optional<report::LossCause> cause_of_loss(const Job& job, const LostWork& work) {
+  const StopCause stop = job.attempts->stop;
+  if (work.outcome == JobState::kCompleted || job.start_ms == 0) return std::nullopt;
+  if (stop == StopCause::kPreempted) return report::kPreemption;
+  if (work.outcome == JobState::kLost) return report::kHostLoss;
+  if (work.restarts) return report::kRestart;
+  if (work.outcome == JobState::kKilled) return std::nullopt;
+  return report::kFailure;
+}
+
+}  // namespace
+
+void tally_efficiency(Tables& tables, const Job& job, int64_t end_ms) {
+  using report::kAllocatedTime, report::kUsedTime, report::tally_name;
+  const uint64_t ms = measured_ms(job.start_ms, end_ms, job.attempts->suspended_ms, job.usage);
+  if (!tables.follows(rule::kBooks) || ms == 0) return;
+  const uint64_t memory_kb = saturating_multiply(job.allocs.memory_mb(), 1024);
+  const uint64_t peak_kb = memory_kb == 0 ? 0 : job.usage->peak_memory_kb;
+  const GpuTime gpus = total_of(job.attempts->gpu_usage);
+  tables.books.count(
+      tally_key_of(tables, LedgerBook::kEfficiency, job.spec),
+      {{report::kAttempts, 1},
+       {tally_name(kAllocatedTime, "cpu"), saturating_multiply(job.allocs.cpus(), ms)},
+       {tally_name(kUsedTime, "cpu"), job.usage->cpu_ms},
+       {tally_name(kAllocatedTime, "mem"), mib_seconds(memory_kb, ms)},
+       {tally_name(kUsedTime, "mem"), mib_seconds(peak_kb, ms)},
+       {tally_name(kAllocatedTime, "gres/gpu"), gpus.measured_ms},
+       {tally_name(kUsedTime, "gres/gpu"), gpus.busy_ms}});
+}
+
+void tally_late_step(Tables& tables, const Job& job, const Usage& sum) {
+  if (!tables.follows(rule::kBooks) || has_hosts(job.state)) return;
+  const Attempt* const earlier = job.allocs.empty() ? &job.attempts->earlier.back() : nullptr;
+  const Usage& before = earlier != nullptr ? earlier->usage : job.usage.get();
+  const uint64_t ms =
+      earlier != nullptr
+          ? measured_ms(earlier->start_ms, earlier->end_ms, earlier->suspended_ms, before)
+          : measured_ms(job.start_ms, job.end_ms, job.attempts->suspended_ms, before);
+  if (ms == 0) return;
+  const bool has_memory = (earlier != nullptr ? earlier->memory_mb : job.allocs[0].memory_mb) != 0;
+  const uint64_t more_kb = has_memory ? sum.peak_memory_kb - before.peak_memory_kb : 0;
+  tables.books.count(tally_key_of(tables, LedgerBook::kEfficiency, job.spec),
+                     {{report::tally_name(report::kUsedTime, "cpu"), sum.cpu_ms - before.cpu_ms},
+                      {report::tally_name(report::kUsedTime, "mem"), mib_seconds(more_kb, ms)}});
+}
+
+void tally_loss(Tables& tables, const Job& job, const LostWork& work) {
+  const std::optional<report::LossCause> cause = cause_of_loss(job, work);
+  if (!tables.follows(rule::kBooks) || !cause) return;
+  const char* const name = report::kLossCauseNames[*cause];
+  std::vector<TimeUsed> amounts = {{report::tally_name(name, report::kAttempts), 1}};
+  for (const char* const resource : report::kTalliedResources) {
+    amounts.push_back({report::tally_name(name, resource),
+                       work.rates.during(*Resources::kind_named(resource), work.seconds)});
+  }
+  tables.books.count(tally_key_of(tables, LedgerBook::kLosses, job.spec), amounts);
+  if (cause != report::kHostLoss) return;
+  const std::string& lost = job.attempts->lost_host;
+  tables.books.count({LedgerBook::kHostLosses, {lost.empty() ? job.allocs.front().host : lost}},
+                     amounts);
+}
+
+}  // namespace xce::state
