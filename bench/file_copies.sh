@@ -59,5 +59,5 @@ for _ in 1 2 3; do
     measure "rsync-put-$what" $what "job/$what" rsync -a $what "127.0.0.1:$top/job/"
     measure "rsync-get-$what" $what back rsync -a "127.0.0.1:$top/job/$what/" back
   done
-done >times
-sort -k1,1 -k2,2g times | awk '!seen[$1]++'
+done >seconds
+sort -k1,1 -k2,2g seconds | awk '!seen[$1]++'

@@ -18,11 +18,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
-ROOT = Path(__file__).absolute().parents[3]
-sys.path.append(str(ROOT / "e2e/framework"))
+sys.path.append(str(Path(__file__).absolute().parents[3] / "e2e/framework"))
 from launcher import Launcher
 from waiting import Waiter
 
+ROOT = Path(__file__).absolute().parents[3]
 BUILT = Path("." if "TEST_TMPDIR" in os.environ else "bazel-bin").absolute()
 TIMEOUT_S = 120
 USAGE, NOT_FOUND, DENIED = 2, 3, 4
@@ -143,7 +143,9 @@ class UploadTest(FilesTest):
         self.run_ok("""
             git init -q; git add -f kept.log deleted; rm deleted
             git init -q nested; echo own >nested/.git/info/exclude""")
-        self.assertEqual(self.uploaded("."), [".gitignore", "kept.log", "link", "nested/n", "src/a"])
+        self.assertEqual(
+            self.uploaded("."), [".gitignore", "kept.log", "link", "nested/n", "src/a"]
+        )
         self.assertEqual(self.uploaded("src"), ["a"])
         self.assertEqual(self.uploaded("build"), ["b"])
 
@@ -171,7 +173,9 @@ class UploadTest(FilesTest):
         before = self.run_ok("xce jobs --all --json | grep -o '\"id\"' | wc -l")
         self.refused("xce submit --upload nowhere -- true", USAGE, "No such file")
         self.run_ok("truncate -s 1T huge")
-        self.refused("xce submit --upload . -- true", 1, "limit is 64.0 MiB; the largest part is huge")
+        self.refused(
+            "xce submit --upload . -- true", 1, "limit is 64.0 MiB; the largest part is huge"
+        )
         self.run_ok("rm huge; head -c 60M /dev/urandom >big")
         upload = self.start("xce submit --upload . -- true")
         while upload.poll() is None and not list(SHARED.glob("xce-*/contents/partial-*")):
@@ -183,7 +187,9 @@ class UploadTest(FilesTest):
 
     def test_expired_copies_are_deleted_and_reported_unless_a_job_needs_them(self):
         self.run_ok("mkdir sub; echo old >sub/a")
-        jobs = [self.job(self.submit(f"{how} --upload . -- true")) for how in ("-W", "-W", "--hold")]
+        jobs = [
+            self.job(self.submit(f"{how} --upload . -- true")) for how in ("-W", "-W", "--hold")
+        ]
         ended, changed, waiting = (Path(job["work_dir"]) for job in jobs)
         store = ended.parents[2]
         self.run_ok(f"find {ended} {changed} {waiting} {store}/[cs]* -exec touch -d-32days {{}} +")
@@ -202,12 +208,16 @@ class UploadTest(FilesTest):
 
 class CopyTest(FilesTest):
     def test_copies_both_ways_while_the_cluster_is_full(self):
-        self.run_ok("mkdir -p data/deep; head -c 5M /dev/urandom >data/deep/big; touch data/{a,b}.csv")
+        self.run_ok(
+            "mkdir -p data/deep; head -c 5M /dev/urandom >data/deep/big; touch data/{a,b}.csv"
+        )
         job = self.submit("--upload data/deep -N 2 --exclusive -- sleep 600")
         wait_until("it runs", lambda: self.job(job)["state"] == "RUNNING")
         self.run_ok(f"xce cp data {job}:; xce cp {job}:data back; diff -r data back")
         self.submit("--hold --upload data -- true")
-        self.run_ok(f"xce kill {job}; xce wait {job} || true; xce cp '{job}:data/*.csv' {job}:big got")
+        self.run_ok(
+            f"xce kill {job}; xce wait {job} || true; xce cp '{job}:data/*.csv' {job}:big got"
+        )
         self.assertEqual(self.run_ok("echo got/*"), "got/a.csv got/b.csv got/big")
         self.refused(f"xce cp {job}:nothing .", NOT_FOUND, "nothing: No such file")
         self.refused("xce cp a b", USAGE, "must name a job")
@@ -243,7 +253,8 @@ class OutputTest(FilesTest):
             return int(re.search(r"rchar: (\d+)", counts)[1])
 
         before = bytes_read()
-        said = self.run_ok(f"xce run -D {SHARED} -- sh -c 'yes $(printf %099d 0) | head -c 20000000' | wc -c")
+        lines = "yes $(printf %099d 0) | head -c 20000000"
+        said = self.run_ok(f"xce run -D {SHARED} -- sh -c '{lines}' | wc -c")
         job = re.search(r"job (\d+)", self.errors)[1]
         follow = f"import xce; print(sum(map(len, xce.Client().follow({job}))))"
         said += " " + self.run_ok(f"xce logs {job} | wc -c; python3 -c '{follow}'")
