@@ -28,6 +28,11 @@ class StoreQueriesTest : public testing::Test {
       job.submit_ms = static_cast<int64_t>(1000 * id);
       const uint64_t runs_ms = id % 2500 == 0 ? 4'000'000 : random_() % 5000;
       job.end_ms = job.submit_ms + static_cast<int64_t>(runs_ms);
+      if (id % 700 == 0) {
+        JobOptions options = job.spec.options;
+        options.tags = {id % 1400 == 0 ? "run=7" : "run=70", "stage=a"};
+        job.spec.options = std::move(options);
+      }
       jobs_.push_back(job);
       rows.push_back(row(id, std::move(job)));
     }
@@ -119,6 +124,24 @@ TEST_F(StoreQueriesTest, APeriodIsCompleteAfterRestartsAndAfterARollback) {
   check_random_periods();
   open();
   check_random_periods();
+}
+
+TEST_F(StoreQueriesTest, TagsAreFoundAlsoInRowsFromAnotherController) {
+  put(1, 1500);
+  const TempDir other_dir;
+  const auto other = Store::open(other_dir / "history", 0).value();
+  ASSERT_TRUE(other->write(make_rows(1501, 5000), 5000).ok());
+  ASSERT_TRUE(other->export_to(dir_ / "pack", 1500, std::atomic<bool>{false}).ok());
+  ASSERT_TRUE(store_->import_from(dir_ / "pack").ok());
+  using Tags = std::vector<std::string>;
+  for (const Tags& tags : {Tags{"run=7"}, Tags{"run"}, Tags{"stage=a", "run=70"}, Tags{"ru"}}) {
+    for (const bool descending : {false, true}) {
+      Query query;
+      query.filter.tags = tags;
+      query.filter.descending = descending;
+      expect_all_matches(query);
+    }
+  }
 }
 
 TEST_F(StoreQueriesTest, APeriodIncludesRowsFromAnotherController) {

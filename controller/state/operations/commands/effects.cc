@@ -68,9 +68,9 @@ void Effects::add(const Request& request, const Tasks& of, const Verdict& verdic
   }
   const JobId whole = job.array_id != 0 ? job.array_id : job.id;
   if (one.effect == Effect::kRepeated) {
-    deeds_.emplace(of.first, one.effect, of.count, job.attempt);
+    deeds_.emplace(of.first, one.effect, of.count, job.attempt, job.end_ms);
   } else if (one.effect != Effect::kUnchanged) {
-    deeds_.emplace(whole, one.effect, 0, 0);
+    deeds_.emplace(whole, one.effect, 0, 0, 0);
   }
   const std::tuple key{one.downstream, whole, one.effect, one.state};
   if (groups_.size() == kMaxListedGroups && groups_.count(key) == 0) {
@@ -113,9 +113,9 @@ ChangePreview Effects::finish() && {
                     text_of(indices.part(0, indices.size(), kMaxListedRanges), effect.tasks), "]");
   }
   Hash128 hash;
-  for (const auto& [id, effect, tasks, attempt] : deeds_) {
-    for (const uint64_t word :
-         {id, uint64_t{tasks} << 32 | attempt, static_cast<uint64_t>(effect)}) {
+  for (const auto& [id, effect, tasks, attempt, end_ms] : deeds_) {
+    for (const uint64_t word : {id, uint64_t{tasks} << 32 | attempt, static_cast<uint64_t>(effect),
+                                static_cast<uint64_t>(end_ms)}) {
       hash.add(word);
     }
   }

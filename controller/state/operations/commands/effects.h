@@ -33,7 +33,8 @@ class Effects {
 
   std::vector<JobEffect> refusals_;
   std::map<std::tuple<bool, JobId, Effect, JobState>, Group> groups_;  // downstream ones last
-  std::set<std::tuple<JobId, Effect, uint32_t, uint32_t>> deeds_;      // with tasks and attempt
+  std::set<std::tuple<JobId, Effect, uint32_t, uint32_t, int64_t>>
+      deeds_;  // tasks, attempt and end
   uint64_t omitted_ = 0;
 };
 
