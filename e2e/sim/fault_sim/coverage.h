@@ -26,6 +26,8 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kImexWait, "waits for an IMEX channel")                    \
   F(kTriedElsewhere, "jobs that wait after a failed launch")   \
   F(kMovedSignal, "signals that follow a failed launch")       \
+  F(kOutdatedDryRun, "changes whose dry run is outdated")      \
+  F(kDownstream, "requeues of downstream jobs")                \
   F(kRackFault, "faults of a whole rack")                      \
   F(kMaxRacks, "placements of several hosts with --max-racks") \
   F(kSegments, "placements in several segments")               \

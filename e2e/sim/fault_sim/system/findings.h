@@ -74,6 +74,7 @@ namespace xce::sim {
   F(kStrayProcess, "stray-process")       \
   F(kSignals, "signals")                  \
   F(kCalendar, "calendar")                \
+  F(kEarlyRepeat, "early-repeat")         \
   F(kDeadDependency, "dead-dependency")   \
   F(kDelays, "delays")                    \
   F(kHistory, "history")                  \

@@ -157,6 +157,7 @@ JobSpec make_job(const Setup& setup, Random& random, const std::string& owner, J
   spec.name = absl::StrCat("job-", absl::Hex(number));
   spec.body = make_body(random, owner);
   options.command = absl::StrCat("/bin/work ", secret_of(owner));  // as sbatch sets it
+  if ((number >> 40) % 4 != 0) options.tags = {kRunTags[(number >> 42) % 2]};
   add_resources(dice, &spec, &options);
   if (!spec.gres.empty() && (number >> 8) % 2 == 0)
     spec.gres = std::vector<Gres>{{"gpu", 1, {}, (number >> 9) % 2 == 0 ? 400'000U : 600'000U}};

@@ -10,6 +10,8 @@
 
 namespace xce::sim {
 
+inline constexpr const char* kRunTags[] = {"run=a", "run=b"};
+
 // The name of all jobs that have a singleton dependency, and of no other.
 inline constexpr char kSingletonName[] = "singleton";
 

@@ -160,7 +160,11 @@ std::string control_job(Caller& caller, EventKind kind, Sender sender) {
   const bool in_job = sender == Sender::kJob || sender == Sender::kSignalHandler;
   const bool twice = !in_job && caller.random.one_in(4);
   if (twice) details += " twice with one key";
-  const int status = twice ? control_twice(caller, control) : caller.write(control);
+  const bool is_tried = !twice && control.action < JobAction::kRequeueHold &&
+                        caller.random.one_in(kind == EventKind::kRequeue ? 2 : 5);
+  const int status = twice      ? control_twice(caller, control)
+                     : is_tried ? control_after_dry_run(caller, control, &details)
+                                : caller.write(control);
   if (status > 0 && kind == EventKind::kRequeue && was_banned(caller, began))
     caller.scene.findings.broken(Rule::kAdmission, "the requeue of job ", caller.job,
                                  " passed the submit filter");

@@ -199,7 +199,9 @@ void LogObserver::accepted(const Command& command, const Result& result) {
     if (command.who.with_roles && role_in(scene_, command) == SiteRole::kAdministrator)
       changes_.unlimited = true;
   } else if (const auto* const control = std::get_if<JobControl>(&op); control != nullptr) {
-    if (by_user) accepted_control(command, *control, result);
+    if (!by_user) return;
+    for (const JobId id : control->ids) accepted_control(command, *control, id, result);
+    accepted_downstream(command, *control, result);
   } else if (const auto* const dispatches = std::get_if<Dispatches>(&op)) {
     for (const Eviction& eviction : dispatches->evictions) check_eviction(scene_, eviction);
     for (size_t i = 0; i < dispatches->items.size(); ++i)
@@ -213,9 +215,29 @@ void LogObserver::accepted(const Command& command, const Result& result) {
   }
 }
 
-void LogObserver::accepted_control(const Command& command, const JobControl& control,
+void LogObserver::accepted_downstream(const Command& command, const JobControl& control,
+                                      const Result& result) {
+  const auto is_in = [](const std::vector<JobId>& ids, JobId id) {
+    return std::count(ids.begin(), ids.end(), id) != 0;
+  };
+  for (const JobId id : control.downstream) {
+    const Job& record = scene_.history.jobs.at(id).record;
+    if (is_waiting(record.state)) {
+      changes_.requeued.insert(id);  // an earlier command of the entry may have started it
+    } else {
+      accepted_control(command, {{id}, control.action}, id, result);
+      scene_.report.coverage.count(Situation::kDownstream);
+    }
+    for (const Dependency& on : record.spec.dependencies) {
+      if (on.kind == DependencyKind::kAfterOk &&
+          (is_in(control.ids, on.job) || is_in(control.downstream, on.job)))
+        awaited_[id].insert(on.job);
+    }
+  }
+}
+
+void LogObserver::accepted_control(const Command& command, const JobControl& control, JobId id,
                                    const Result& result) {
-  const JobId id = control.ids.at(0);
   const auto found = scene_.history.jobs.find(id);
   if (found == scene_.history.jobs.end() || found->second.record.id == 0) return;
   JobFacts& job = found->second;
@@ -240,6 +262,7 @@ void LogObserver::accepted_control(const Command& command, const JobControl& con
       result.count != 0 && job.open_attempt() != nullptr)
     job.open_attempt()->signals_sent.push_back(static_cast<int>(control.signal));
   if (is_requeue(control.action)) changes_.requeued.insert(id);
+  if (is_requeue(control.action)) awaited_.erase(id);
   if (control.action == JobAction::kRelease &&
       (job.record.attempts->predecessor == id || changes_.requeued.count(id) != 0))
     for (auto& [number, earlier] : job.attempts) earlier.overlap_accepted = true;
@@ -316,6 +339,9 @@ void LogObserver::placed(const Dispatch& dispatch) {
       attempt.spec.queue != dispatch.queue)
     scene_.findings.broken(Rule::kAdmission, "job ", dispatch.job, " was placed in queue ",
                            dispatch.queue, ", but runs in ", attempt.spec.queue);
+  for (const JobId input : awaited_[dispatch.job])
+    scene_.findings.broken(Rule::kEarlyRepeat, "job ", dispatch.job, " starts before job ", input,
+                           ", with which it was requeued, has completed");
   if (job.admin_hold)
     scene_.findings.broken(Rule::kAdminOrder, "job ", dispatch.job,
                            " starts although an administrator holds it");
@@ -347,6 +373,8 @@ void LogObserver::job_changed(const Job& record) {
     scene_.findings.broken(Rule::kUnaskedRestart, "job ", record.id, " was ", name_of(before.state),
                            ", and is ", name_of(record.state), " although nobody requeued it");
   if (is_ended(record.state)) job.signals_owed.clear();
+  if (record.state == JobState::kCompleted)
+    for (auto& [id, inputs] : awaited_) inputs.erase(record.id);
   if (is_ended(record.state) && record.state != JobState::kKilled) job.admin_hold = false;
   if (record.state == JobState::kPending && (is_new || before.state != record.state)) {
     job.changed = scene_.world.now();

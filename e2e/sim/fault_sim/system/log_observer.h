@@ -34,7 +34,9 @@ class LogObserver {
   void note_coverage(const Op& op);
   void check_origin(const Command& command, const Result& result);
   void accepted(const Command& command, const Result& result);
-  void accepted_control(const Command& command, const JobControl& control, const Result& result);
+  void accepted_control(const Command& command, const JobControl& control, JobId id,
+                        const Result& result);
+  void accepted_downstream(const Command& command, const JobControl& control, const Result& result);
   void accepted_order(JobFacts& job, const JobControl& control, bool admin);
   void placed(const Dispatch& dispatch);
   void job_changed(const Job& record);
@@ -43,6 +45,8 @@ class LogObserver {
 
   Scene& scene_;
   Changes changes_;
+  // The jobs that were requeued with a job, and must complete before it starts.
+  std::map<JobId, std::set<JobId>> awaited_;
   LedgerChecker ledger_{&scene_};
   int64_t cluster_time_ms_ = 0;
   uint64_t charged_cpu_s_ = 0;

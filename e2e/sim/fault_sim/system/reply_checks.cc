@@ -29,11 +29,19 @@ SiteRole role_for(wire::Op::Reader op) {
 }
 
 JobId job_in(wire::Op::Reader op) {
-  if (op.isJobCtrl()) return op.getJobCtrl().getIds()[0];
+  if (op.isJobCtrl() || op.isJobPreview()) {
+    const auto ids = (op.isJobCtrl() ? op.getJobCtrl() : op.getJobPreview()).getIds();
+    return ids.size() == 0 ? 0 : ids[0];
+  }
   if (op.isJobSubmit()) return op.getJobSubmit().getStep().getJobId();
   if (op.isRunTask()) return op.getRunTask().getJobId();
   if (op.isJobLog()) return op.getJobLog().getId();
   return op.isJobInfo() ? op.getJobInfo() : 0;
+}
+
+bool lists_all(wire::JobFilter::Reader filter) {
+  return filter.getAfterId() == 0 && filter.getStates() == 0 && filter.getArrayId() == 0 &&
+         filter.getIds().size() == 0;
 }
 
 // The checks of one message, which may follow any of the rights between two entries.
@@ -107,7 +115,7 @@ class MessageCheck {
     if (period_.size() != 1) return;
     const auto op = request.getOp();
     const auto body = reply.getBody();
-    if (op.isJobList() && op.getJobList().getAfterId() == 0 && body.getJobs().getNextAfterId() == 0)
+    if (op.isJobList() && lists_all(op.getJobList()) && body.getJobs().getNextAfterId() == 0)
       check_all_jobs(body.getJobs(), reply.getIndex(), jobs);
     if (op.isPolicyList()) check_all_records(body.getPolicies());
     const SiteRole role = period_[0].role_of(subject_);
@@ -148,7 +156,6 @@ class MessageCheck {
                  {text(record.getAccount()), text(record.getUser())});
   }
 
-  // Simulated users list jobs without criteria.
   void check_all_jobs(wire::JobPage::Reader page, Index index, const JobTraces& jobs) {
     std::set<JobId> listed;
     for (const auto job : page.getJobs())

@@ -35,6 +35,8 @@ std::string send_service_request(Caller& caller);
 std::string with_outcome(const std::string& request, int status);
 // Like Caller::write(), but sends the request with an operation key, and repeats it if it succeeds.
 int control_twice(Caller& caller, const JobControl& control);
+// Like Caller::write(), but with a precondition. A requeue covers downstream jobs. Adds to `details`.
+int control_after_dry_run(Caller& caller, JobControl control, std::string* details);
 
 // As the administrator: creates the queues, accounts and licenses that jobs refer to.
 void set_up_site(Caller& caller);

@@ -90,9 +90,15 @@ class EntryCheck {
     scene_.acted_as[&command] = role;
     SiteRole needed = role_for(command, result);
     if (const auto* const control = std::get_if<JobControl>(&command.op)) {
-      const auto job = scene_.history.jobs.find(control->ids.at(0));
-      if (result.count == 0 || job == scene_.history.jobs.end()) return;
-      needed = role_for(sender, *control, job->second.record);
+      if (result.count == 0) return;
+      needed = SiteRole::kUser;
+      const auto add = [&](JobId id, const JobControl& of_it) {
+        const auto job = scene_.history.jobs.find(id);
+        if (job == scene_.history.jobs.end()) return;
+        needed = std::max(needed, role_for(sender, of_it, job->second.record));
+      };
+      for (const JobId id : control->ids) add(id, *control);
+      for (const JobId id : control->downstream) add(id, {{id}, control->action});
       if (needed == SiteRole::kCoordinator && role == needed) count(Situation::kCoordinatedJob);
     }
     if (role == SiteRole::kOperator && needed == role) count(Situation::kOperatorCommand);
