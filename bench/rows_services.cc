@@ -20,7 +20,7 @@
 namespace xce::bench {
 namespace {
 
-constexpr char kNginx[] = "/usr/sbin/nginx", kWrk[] = "/usr/bin/wrk";
+constexpr char kWrk[] = "/usr/bin/wrk";
 constexpr int kServiceConnections = 64;
 
 std::string nginx_settings(const std::string& name, unsigned workers, const std::string& http) {
@@ -32,12 +32,13 @@ std::string nginx_settings(const std::string& name, unsigned workers, const std:
 }
 
 // Returns the service once its replica is ready.
-std::optional<ServiceRecord> serve_fixed_answer(Client* client, const std::string& dir) {
+std::optional<ServiceRecord> serve_fixed_answer(Client* client, const std::string& nginx,
+                                                const std::string& dir) {
   JobBody body;
   body.script = absl::StrCat(
       "#!/bin/sh\necho \"",
       nginx_settings("replica", 1, "server { listen $PORT; location / { return 200 hello; } }"),
-      "\" > replica.conf\nexec ", kNginx, " -e stderr -p \"$PWD\" -c replica.conf\n");
+      "\" > replica.conf\nexec ", nginx, " -e stderr -p \"$PWD\" -c replica.conf\n");
   JobSpec spec;
   spec.name = "bench";
   spec.work_dir = dir;
@@ -101,10 +102,11 @@ void add_service_rows(Run* run, const std::vector<std::string>& through_xce,
 
 void service_beside_nginx(Run* run) {
   if (!run->settings.wants({"service"})) return;
-  if (access(kNginx, X_OK) != 0 || access(kWrk, X_OK) != 0) {
-    run->report.skip("service", "a service", "not installed: apt-get install nginx-light wrk");
-    return;
-  }
+  if (access(kWrk, X_OK) != 0)
+    return run->report.skip("service", "a service", "not installed: apt-get install wrk");
+  const e2e::Finished fetched = e2e::run("bench/fetch_nginx.sh", {});
+  if (fetched.code != 0)
+    return run->report.skip("service", "a service", "cannot fetch nginx: " + fetched.err);
   note("a service behind the API server, and behind nginx");
   ClusterOptions options;
   options.workers = options.schedulers = 1;
@@ -112,7 +114,7 @@ void service_beside_nginx(Run* run) {
   const std::unique_ptr<Cluster> cluster = run->cluster(options);
   if (cluster == nullptr) return;
   const std::string dir = cluster->dir();
-  const auto service = serve_fixed_answer(run->client(cluster.get()).get(), dir);
+  const auto service = serve_fixed_answer(run->client(cluster.get()).get(), fetched.out, dir);
   if (!service) return run->failed("the service did not become ready");
 
   const std::string replica = absl::StrCat("127.0.0.1:", service->replicas[0].port);
@@ -125,7 +127,9 @@ void service_beside_nginx(Run* run) {
                    "proxy_set_header Connection ''; } }"));
   e2e::Process nginx;
   const std::string pid_file = dir + "/proxy.pid";  // written once it listens
-  if (!nginx.start({kNginx, "-e", "stderr", "-p", dir, "-c", "proxy.conf"}, dir + "/logs/nginx.log")
+  if (!nginx
+           .start({fetched.out, "-e", "stderr", "-p", dir, "-c", "proxy.conf"},
+                  dir + "/logs/nginx.log")
            .ok() ||
       !wait_until([&] { return access(pid_file.c_str(), F_OK) == 0; }, milliseconds(10000)))
     return run->failed("nginx did not start");
