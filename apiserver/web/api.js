@@ -4,6 +4,7 @@ import { become, token } from "./identity.js";
 const PATIENCE_MS = 12000;
 
 // An answer that is no error, else throws an Error with status, code and retryable as the interface tells them.
+/** @param {string} path @param {{ method?: string, body?: object, key?: string, cache?: RequestCache }} [options] */
 export async function ask(path, { method = "GET", body, key, cache } = {}) {
   const headers = {};
   if (token) headers.Authorization = `Bearer ${token}`;

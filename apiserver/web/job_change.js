@@ -1,6 +1,7 @@
 // The dialog before a change of jobs. It shows the server's dry run of the very request that it
 // sends, and that request fails if the server would by then do something else.
 import { ask } from "./api.js";
+import { groupBy } from "./lists.js";
 import { propose } from "./proposal.js";
 import { loginVariables } from "./rights.js";
 import { kindOf } from "./words.js";
@@ -53,14 +54,15 @@ function relevant(body, effects) {
 
 /** @param {Resource[]} effects @param {Resource[]} previews */
 function wordsOf(effects, previews) {
-  const lines = [...Map.groupBy(effects.filter(isDone), headingOf)].map(
+  const lines = [...groupBy(effects.filter(isDone), headingOf)].map(
     ([heading, own]) => `${heading}: ${firstOf([...new Set(own.map(nameOf))], MAX_NAMED, ", ")}.`,
   );
   if (lines.length === 0) lines.push("This changes nothing.");
   const refusals = effects.filter((one) => !isDone(one)).map((one) => one.message);
   if (refusals.length > 0) lines.push(`Left out: ${firstOf(refusals, MAX_REFUSALS, "; ")}.`);
   if (previews.some((one) => one.omitted)) lines.push("More jobs are affected than are listed.");
-  for (const one of previews) lines.push(...(one.notices ?? []).map((/** @type {string} */ text) => `Note: ${text}.`));
+  for (const one of previews)
+    lines.push(...(one.notices ?? []).map((/** @type {string} */ text) => `Note: ${text}.`));
   return lines.join("\n");
 }
 

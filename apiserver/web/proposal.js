@@ -35,7 +35,14 @@ function saveDraft(title) {
  * @param {() => boolean} [isMild] Whether the last warning only repeats what the user has asked for.
  * It then needs no second confirmation, unless it replaces another one.
  */
-export function propose(title, what, button, requests, warn = async () => "", isMild = () => false) {
+export function propose(
+  title,
+  what,
+  button,
+  requests,
+  warn = async () => "",
+  isMild = () => false,
+) {
   let shown = "",
     newest = 0,
     timer = 0;

@@ -127,7 +127,9 @@ export function resizeButton(job, state, path, id) {
       "Change",
       (form) => {
         const changes = changeOf(job, form);
-        return changes ? [{ action: "modify", [path === "jobs" ? "ids" : "arrays"]: [id], changes }] : [];
+        return changes
+          ? [{ action: "modify", [path === "jobs" ? "ids" : "arrays"]: [id], changes }]
+          : [];
       },
       { warn: isRunning ? undefined : warnOfSize(job) },
     );

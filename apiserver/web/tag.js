@@ -1,7 +1,7 @@
 // The page of a tag: its jobs as stages, each a grid like that of an array.
 import { byId, make, show } from "./dom.js";
 import { proposeJobChange } from "./job_change.js";
-import { firstPages } from "./lists.js";
+import { firstPages, groupBy } from "./lists.js";
 import { table } from "./parts.js";
 import { mayControl, ownName } from "./rights.js";
 import { count, FAILED, indicesOf, kindOf, taskStates } from "./words.js";
@@ -24,7 +24,8 @@ function statesOf(jobs) {
 }
 
 /** @param {Resource} job */
-const labelOf = (job) => (job.array_id ? `${job.array_id}[${job.indices ?? job.array_index}]` : job.id);
+const labelOf = (job) =>
+  job.array_id ? `${job.array_id}[${job.indices ?? job.array_index}]` : job.id;
 
 /** @param {Resource[]} jobs */
 function cellsOf(jobs) {
@@ -48,7 +49,13 @@ function stage(jobs) {
   return make(
     "div",
     { key: id },
-    make("h3", {}, name || "no name", " ", make("small", {}, link, link && ": ", taskStates({ states: statesOf(jobs) }))),
+    make(
+      "h3",
+      {},
+      name || "no name",
+      " ",
+      make("small", {}, link, link && ": ", taskStates({ states: statesOf(jobs) })),
+    ),
     make("div", { class: "cells", role: "group", "aria-label": name || "no name" }, cellsOf(jobs)),
   );
 }
@@ -83,23 +90,38 @@ export async function refreshTag(address) {
   if (new URLSearchParams(location.search).toString() !== address.toString()) return;
   const states = statesOf(jobs),
     total = Object.values(states).reduce((sum, n) => sum + n, 0),
-    stages = [...Map.groupBy(jobs, (job) => job.array_id || job.name).values()],
+    stages = [...groupBy(jobs, (job) => job.array_id || job.name).values()],
     failed = jobs.filter((job) => FAILED.includes(job.state));
   document.title = `tag ${tag} – XCE`;
   show(
     byId("job"),
     make("h2", {}, tag, make("small", {}, ` tag of ${user}'s jobs`)),
-    make("p", { class: "story" }, total ? `${count(total, "job")}: ${taskStates({ states })}` : "No job has this tag."),
-    more && make("p", { class: "quiet" }, "It has more jobs than this page counts. The buttons cover all of them."),
-    mayControl(user) && buttons(tag, user, more ? [...UNSUCCESSFUL, "RUNNING"] : Object.keys(states)),
+    make(
+      "p",
+      { class: "story" },
+      total ? `${count(total, "job")}: ${taskStates({ states })}` : "No job has this tag.",
+    ),
+    more &&
+      make(
+        "p",
+        { class: "quiet" },
+        "It has more jobs than this page counts. The buttons cover all of them.",
+      ),
+    mayControl(user) &&
+      buttons(tag, user, more ? [...UNSUCCESSFUL, "RUNNING"] : Object.keys(states)),
     stages.slice(0, MAX_STAGES).map(stage),
-    stages.length > MAX_STAGES && make("p", { class: "quiet" }, `Showing ${MAX_STAGES} of ${stages.length} stages.`),
+    stages.length > MAX_STAGES &&
+      make("p", { class: "quiet" }, `Showing ${MAX_STAGES} of ${stages.length} stages.`),
     table(
       "Failures",
       ["Job", "Name", "Reason"],
       failed
         .slice(0, MAX_FAILURES)
-        .map((job) => [make("a", { href: `?job=${job.id}` }, labelOf(job)), job.name, job.explanation]),
+        .map((job) => [
+          make("a", { href: `?job=${job.id}` }, labelOf(job)),
+          job.name,
+          job.explanation,
+        ]),
     ),
     make("p", {}, make("a", { href: `?${query}` }, "List all of these jobs")),
   );
