@@ -86,7 +86,8 @@ int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, Result* result, bool* too
     wire::write_spec(spec, wire::Detail::kFull, job);
     job.setBodyHash(hash);
     if (attempt != 0) job.getStep().setAttempt(attempt);
-    if (!spec.submit_key.empty()) return;
+    // A service makes no job for a key to find. Its session alone keeps it from being repeated.
+    if (!spec.submit_key.empty() || spec.options->defines_service) return;
     char key[80];
     const uint64_t hi = op.chosen ? op.chosen->hi : ctx->client_id()[0];
     const uint64_t lo = op.chosen ? op.chosen->lo : ctx->client_id()[1];
