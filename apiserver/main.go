@@ -121,6 +121,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 	options.Workload, options.ControllerMetrics = work.For, settings.ControllerMetrics
 	options.Slurm = client
 	options.Services = services.New(client.Ask, client.Change, settings.ServiceDomain, log)
+	options.Tunnel = newRelay(settings, client)
 	rest := api.New(client, hub, log, backend.Version(), options)
 	server, serve, err := newServer(settings, rest.Handler(web.Handler()), log)
 	if err != nil {

@@ -104,7 +104,9 @@ void register_setup(Registry* registry);                       // setup
 void register_doctor(Registry* registry);                      // doctor
 void register_codes(Registry* registry);                       // codes
 void register_token(Registry* registry, CLI::App* pki);        // pki token
-void register_join(Registry* registry, CLI::App* pki);         // join, login, pki renew, pki serve
+void register_join(Registry* registry, CLI::App* pki);         // join, pki renew, pki serve
+void register_login(Registry* registry);                       // login, logout
+void register_ssh(Registry* registry);                         // ssh
 void register_roles(Registry* registry, CLI::App* cluster);    // role, cluster privacy
 void register_tokens(Registry* registry);                      // token list revoke
 void register_audit(Registry* registry);                       // audit

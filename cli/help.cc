@@ -26,10 +26,10 @@ struct CommandTopic {
 };
 constexpr CommandTopic kCommandTopics[] = {
     {"Try it", "up down", ""},
-    {"Run", "run submit", "alloc serve checkpoint progress"},
+    {"Run", "run submit", "alloc serve ssh checkpoint progress"},
     {"Watch", "jobs job why logs cp wait top", "history"},
     {"Change", "kill requeue modify", "hold release suspend resume"},
-    {"Look up", "hosts queues report", "codes version login token"},
+    {"Look up", "hosts queues report", "codes version login logout token"},
     {"Set up a cluster", "", "setup join pki import doctor cluster audit"},
     {"Manage hosts", "", "host drain undrain pools pool topology"},
     {"Share the cluster", "",

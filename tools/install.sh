@@ -99,6 +99,7 @@ if [ $part = all ]; then
   for part_of_worker in files/xce_files shepherd/xce_shepherd shepherd/xce_pam_session step/xce_step; do
     put 755 "$built/worker/$part_of_worker" "libexec/xce/${part_of_worker##*/}"
   done
+  put 755 "$built/apiserver/xce_tunnel/xce_tunnel" libexec/xce/xce_tunnel
   put 644 "$built/worker/ssh/pam_xce.so" libexec/xce/pam_xce.so
   for policy in packaging/selinux/*; do put 644 "$policy" "share/xce/selinux/${policy##*/}"; done
   put 755 worker/health/xce_gpu_health libexec/xce/xce_gpu_health

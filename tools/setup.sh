@@ -75,6 +75,16 @@ download_axe() { # what judges the web page's accessibility
   rm -rf "$dir"
 }
 
+download_sshd() { # only unpacked, because its package would start the service
+  local dir
+  [ ! -d "$cache/sshd" ] || return 0
+  say "downloading sshd"
+  dir=$(mktemp -d)
+  (cd "$dir" && { apt-get -qq download openssh-server || { as_root apt-get -qq update && apt-get -qq download openssh-server; }; } &&
+    dpkg -x ./*.deb "$cache/sshd.new" && mv "$cache/sshd.new" "$cache/sshd") || die "could not download openssh-server"
+  rm -rf "$dir"
+}
+
 choose_system
 if [ "$system" = conda ]; then
   # shellcheck source=setup/conda.sh
@@ -97,5 +107,6 @@ record_setup
 download_go_modules
 download_npm_packages
 [[ ! $purpose =~ ^(system|nightly)$ ]] || download_axe
+[[ ! $purpose =~ ^(system|nightly)$ || $system = conda ]] || download_sshd
 flock -u 9
 [ "$purpose" != lint ] || python3 "$root/tools/lint/toolbox.py" "$go_bin"

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"xce.example/apiserver/model"
+	"xce.example/apiserver/tunnel"
 )
 
 // Verifier says whose a bearer token is. Its errors are for the sender.
@@ -260,6 +261,10 @@ func (s *shares) giveBack(name string) {
 	}
 }
 
+func staysOpen(r *http.Request) bool {
+	return r.URL.Path == eventsPath || r.URL.Path == tunnel.Path || r.URL.Query().Has("wait")
+}
+
 // enter takes a place for a request, or says why there is none. Requests that wait for changes have places of their own. The places of the
 // health checks are free.
 func (s *Server) enter(r *http.Request) (leave func(), p *Problem) {
@@ -272,7 +277,7 @@ func (s *Server) enter(r *http.Request) (leave func(), p *Problem) {
 		return nil, s.busy(ctx, "rate", fmt.Sprintf("rate limit of %v requests per second exceeded; try "+
 			"again later", s.options.Rate))
 	}
-	if r.URL.Path != eventsPath && !r.URL.Query().Has("wait") {
+	if !staysOpen(r) {
 		if !s.places.take(caller, 1) {
 			return nil, s.busy(ctx, "concurrent", fmt.Sprintf("you have used your share of the server's %d "+
 				"requests in progress (limits.concurrent); send fewer at once", s.places.total))

@@ -34,6 +34,11 @@ func newMetrics(s *Server) *metrics {
 	}
 	m.registry.MustRegister(m.requests, m.seconds, m.inFlight, m.refused, &state{server: s}, collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	if relay := s.options.Tunnel; relay != nil {
+		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "xce_apiserver_tunnel_streams", Help: "Open streams of machines outside the cluster."},
+			func() float64 { return float64(relay.Streams()) }))
+	}
 	return m
 }
 

@@ -111,7 +111,7 @@ func (s *Server) strangers(r *http.Request, id string) *Problem {
 }
 
 func (s *Server) access(r *http.Request, w *recorder, id string, took time.Duration) {
-	s.metrics.answered(r.Pattern, w.status, took, r.URL.Path == eventsPath || r.URL.Query().Has("wait"))
+	s.metrics.answered(r.Pattern, w.status, took, staysOpen(r))
 	write := s.log.Info
 	if r.URL.Path == "/livez" || r.URL.Path == "/readyz" {
 		write = s.log.Debug

@@ -18,6 +18,7 @@ import (
 	"xce.example/apiserver/outside"
 	"xce.example/apiserver/samples"
 	"xce.example/apiserver/services"
+	"xce.example/apiserver/tunnel"
 )
 
 // Backend is what the handlers need of the controllers, asked on behalf of the context's person. Errors are *model.Error.
@@ -85,6 +86,8 @@ type Options struct {
 	Portals []string
 	// Users finds those others; nil: they are this host's.
 	Users *outside.Users
+	// Tunnel serves machines outside the cluster; nil: they are refused.
+	Tunnel *tunnel.Relay
 }
 
 // Server makes the HTTP handler.
@@ -230,6 +233,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	s.registerControllerMetrics(api, mux)
 	s.registerDescription(mux)
 	s.registerSlurm(mux)
+	s.registerTunnel(mux)
 	if s.options.Verifier == nil {
 		withoutTokens(s.document)
 	}

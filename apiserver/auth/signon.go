@@ -119,7 +119,7 @@ func scopesOf(settings OIDC) ([]string, error) {
 	return scopes, nil
 }
 
-// step sends the browser on to where next says.
+// step sends the browser on to where next says, unless next has written a page.
 func (s *signOn) step(next func(http.ResponseWriter, *http.Request, *oauth2.Config) (string, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(oidc.ClientContext(r.Context(), &http.Client{Timeout: providerWithin, Transport: boundedTransport{}}), providerWithin)
@@ -143,7 +143,9 @@ func (s *signOn) step(next func(http.ResponseWriter, *http.Request, *oauth2.Conf
 			http.Error(w, fmt.Sprintf("You are not signed in: %v. Start again at %s/", err, s.PublicURL), http.StatusUnauthorized)
 			return
 		}
-		http.Redirect(w, r, to, http.StatusSeeOther)
+		if to != "" {
+			http.Redirect(w, r, to, http.StatusSeeOther)
+		}
 	}
 }
 
@@ -157,26 +159,35 @@ func stateOf(verifier string) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte("state "+verifier)))
 }
 
-func (s *signOn) begin(w http.ResponseWriter, _ *http.Request, client *oauth2.Config) (string, error) {
+func (s *signOn) begin(w http.ResponseWriter, r *http.Request, client *oauth2.Config) (string, error) {
 	verifier := oauth2.GenerateVerifier()
-	s.setCookie(w, verifier, signOnWithin)
+	cookie := verifier
+	if command := r.FormValue("command"); commandForm.MatchString(command) {
+		cookie += "." + command
+	} else if command != "" {
+		return "", errors.New("this address is incomplete; copy all of it from the terminal")
+	}
+	s.setCookie(w, cookie, signOnWithin)
 	return client.AuthCodeURL(stateOf(verifier), oidc.Nonce(stateOf(verifier)), oauth2.S256ChallengeOption(verifier)), nil
 }
 
 func (s *signOn) finish(w http.ResponseWriter, r *http.Request, client *oauth2.Config) (string, error) {
-	cookie, err := r.Cookie(signOnCookie)
-	if err != nil || r.FormValue("state") != stateOf(cookie.Value) {
+	var verifier, command string
+	if cookie, err := r.Cookie(signOnCookie); err == nil {
+		verifier, command, _ = strings.Cut(cookie.Value, ".")
+	}
+	if verifier == "" || r.FormValue("state") != stateOf(verifier) {
 		return "", errors.New("this sign-on has expired or was started in another browser")
 	}
 	s.setCookie(w, "", -time.Second)
 	if refusal := r.FormValue("error"); refusal != "" {
 		return "", s.failed(r, providerError(refusal, r.FormValue("error_description")))
 	}
-	granted, err := client.Exchange(r.Context(), r.FormValue("code"), oauth2.VerifierOption(cookie.Value))
+	granted, err := client.Exchange(r.Context(), r.FormValue("code"), oauth2.VerifierOption(verifier))
 	if err != nil {
 		return "", s.failed(r, err)
 	}
-	documents, err := s.claimsOf(r.Context(), granted, stateOf(cookie.Value))
+	documents, err := s.claimsOf(r.Context(), granted, stateOf(verifier))
 	if err != nil {
 		return "", s.failed(r, err)
 	}
@@ -193,6 +204,9 @@ func (s *signOn) finish(w http.ResponseWriter, r *http.Request, client *oauth2.C
 	}
 	log.Info("signed on", zap.String("user", user), zap.Stringer("role", role))
 	token, err := s.token(user, role)
+	if err == nil && commandForm.MatchString(command) {
+		return "", offerToCommand(w, command, user, token)
+	}
 	return "/#token=" + token, err
 }
 

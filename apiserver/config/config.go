@@ -57,6 +57,9 @@ type Limits struct {
 	WaitingEach int     `yaml:"waiting_each"` // of these, one caller's
 	Rate        float64 `yaml:"rate"`         // requests a second of one caller; 0: any
 	Burst       int     `yaml:"burst"`        // that may come at once
+
+	TunnelStreams     int `yaml:"tunnel_streams"`       // of one user at once
+	TunnelMBPerSecond int `yaml:"tunnel_mb_per_second"` // of one user
 }
 
 // Backend section: how to reach the controllers.
@@ -102,7 +105,8 @@ Usage: xce_apiserver [flags]
                          slurm_tokens, oidc: {issuer, client_id, client_secret_file, public_url,
                          scopes, user_claim, user_domains, user_map, min_uid, admins, groups_claim,
                          admin_groups, user_groups, viewer_groups}},
-                         limits: {body_bytes, concurrent, waiting, waiting_each, rate, burst}, backend: {peers, address, port, name, timeout_ms,
+                         limits: {body_bytes, concurrent, waiting, waiting_each, rate, burst,
+                         tunnel_streams, tunnel_mb_per_second}, backend: {peers, address, port, name, timeout_ms,
                          max_calls, tls_ca, tls_cert, tls_key}
   --check-config         check the settings and exit without starting; the exit code is 0 if they
                          are valid, and otherwise 2 (default file: /etc/xce/apiserver.yaml)
@@ -208,7 +212,8 @@ func flagsFor(c *Config, file *string, version *bool) *flag.FlagSet {
 // read gives the defaults, with what a file changes; path "" is none.
 func read(path string) (*Config, writtenKeys, error) {
 	config := &Config{Listen: "127.0.0.1:9980", LogLevel: "info",
-		Limits:  Limits{BodyBytes: 4 << 20, Concurrent: 2048, Waiting: 512, WaitingEach: 64, Rate: 1000, Burst: 2000},
+		Limits: Limits{BodyBytes: 4 << 20, Concurrent: 2048, Waiting: 512, WaitingEach: 64, Rate: 1000, Burst: 2000,
+			TunnelStreams: 256, TunnelMBPerSecond: 500},
 		Backend: Backend{Address: "localhost", Port: 9990, TimeoutMs: 10000, MaxCalls: 64}}
 	if path == "" {
 		return config, nil, nil
@@ -302,6 +307,11 @@ func (l *Limits) check() error {
 		return fmt.Errorf("limits.waiting_each %d: must be at least 1", l.WaitingEach)
 	case l.Rate < 0 || l.Rate > 1e6:
 		return fmt.Errorf("--rate %v: must be between 0 and 1000000", l.Rate)
+	case l.TunnelStreams < 1 || l.TunnelStreams > 900:
+		return fmt.Errorf("limits.tunnel_streams %d: must be between 1 and 900", l.TunnelStreams)
+	case l.TunnelMBPerSecond < 1 || l.TunnelMBPerSecond > 100000:
+		return fmt.Errorf("limits.tunnel_mb_per_second %d: must be between 1 and 100000",
+			l.TunnelMBPerSecond)
 	case l.Burst < 1:
 		return fmt.Errorf("limits.burst %d: must be 1 or more", l.Burst)
 	}

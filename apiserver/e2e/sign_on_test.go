@@ -43,13 +43,12 @@ func signOnCluster(t *testing.T, settings string, logins map[string]claims, flag
 	return c
 }
 
-// signOn fills in the provider's two forms. It returns "USER as ROLE" and sets c.token, or returns
-// the refusal.
-func (c *cluster) signOn(login string) string {
+// fillInSignOn fills in the provider's two forms, and returns the page that follows.
+func (c *cluster) fillInSignOn(path, login string) *http.Response {
 	jar, err := cookiejar.New(nil)
 	require.NoError(c.t, err)
 	browser := &http.Client{Jar: jar, Timeout: time.Minute}
-	page, err := browser.Get(c.url + "/auth/login")
+	page, err := browser.Get(c.url + path)
 	for _, prompt := range []string{"login", "consent"} {
 		require.NoError(c.t, err)
 		require.NoError(c.t, page.Body.Close())
@@ -57,7 +56,13 @@ func (c *cluster) signOn(login string) string {
 			url.Values{"prompt": {prompt}, "login": {login}, "password": {"any"}})
 	}
 	require.NoError(c.t, err)
-	defer page.Body.Close()
+	c.t.Cleanup(func() { _ = page.Body.Close() })
+	return page
+}
+
+// signOn returns "USER as ROLE" and sets c.token, or returns the refusal.
+func (c *cluster) signOn(login string) string {
+	page := c.fillInSignOn("/auth/login", login)
 	var signedOn bool
 	if c.token, signedOn = strings.CutPrefix(page.Request.URL.Fragment, "token="); !signedOn {
 		require.Equal(c.t, http.StatusUnauthorized, page.StatusCode)
@@ -125,4 +130,16 @@ func TestSingleSignOnMapsAddressesAndGroups(t *testing.T) {
 func TestSingleSignOnGetsNoGroupsWithoutTheirScope(t *testing.T) {
 	c := signOnCluster(t, "user_claim: preferred_username, user_groups: [hpc]", map[string]claims{"ann": {"groups": []string{"hpc"}}})
 	require.Contains(t, c.signOn("ann"), "the sign-on provider named 0 groups")
+}
+
+func TestSingleSignOnOffersTheTokenToACommandOnLoopback(t *testing.T) {
+	c := signOnCluster(t, "user_claim: preferred_username, min_uid: 2, user_groups: ['*']", map[string]claims{"bin": {}})
+	secret := strings.Repeat("A", 26)
+	page := c.fillInSignOn("/auth/login?command=4711-"+secret, "bin")
+	text, err := io.ReadAll(page.Body)
+	require.NoError(t, err)
+	require.Contains(t, page.Header.Get("Content-Security-Policy"), "form-action http://127.0.0.1:4711")
+	require.Regexp(t, `(?s)Log in as bin.*action="http://127.0.0.1:4711/".*"`+secret+`".*name="token" value="ey`, string(text))
+	status, _, _ := c.do("GET", "/auth/login?command=example.org/-"+secret, "", "")
+	require.Equal(t, http.StatusUnauthorized, status)
 }

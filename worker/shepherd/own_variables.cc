@@ -1,13 +1,13 @@
 #include "worker/shepherd/own_variables.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdint>
 #include <string_view>
 #include <utility>
 
 #include "model/types/packed_step.h"
 #include "submission/layout/job_variables.h"
+#include "submission/layout/port_argument.h"
 #include "submission/sheet/sheet_rows.h"
 #include "worker/shepherd/host_addresses.h"
 
@@ -90,17 +90,7 @@ void add_port_variable(const ShepherdSpec& spec, std::vector<std::string>* env) 
 
 std::vector<std::string> arguments_with_port(const ShepherdSpec& spec) {
   std::vector<std::string> args = spec.args;
-  if (spec.job.attempts->port == 0) return args;
-  const std::string port = std::to_string(spec.job.attempts->port);
-  for (std::string& arg : args) {
-    for (const std::string_view name : {"${PORT}", "$PORT"}) {
-      for (size_t at = arg.find(name); at != std::string::npos; at = arg.find(name, at + 1)) {
-        const auto next = static_cast<unsigned char>(arg[at + name.size()]);
-        if (name.back() == '}' || (std::isalnum(next) == 0 && next != '_'))
-          arg.replace(at, name.size(), port);
-      }
-    }
-  }
+  if (spec.job.attempts->port != 0) expand_port(spec.job.attempts->port, &args);
   return args;
 }
 

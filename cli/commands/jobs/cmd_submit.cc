@@ -61,6 +61,8 @@ constexpr char kRunExamples[] =
     "                                      on every host of job 17; exits with the highest code\n"
     "  xce run --tasks 8 -- ./solver       eight parallel tasks, with MPI or $XCE_RANK\n"
     "  xce run --pty -- bash               a shell on a host of the cluster\n"
+    "  xce run --port 8888 -- jupyter lab --port '$PORT'\n"
+    "                                      a server that you reach at 127.0.0.1:8888\n"
     "With --job, the command starts immediately as a step of that job. It shares the job's "
     "resources, "
     "user, environment and directory, and is stopped when the job ends.\n"
@@ -386,6 +388,9 @@ void register_run(Registry* registry) {
                     "run once on each of the job's hosts (requires --job)");
   run.app->add_flag("--label", followed.label, "prefix each output line with the task's rank");
   run.app->add_flag("--pty", followed.pty, "connect the first task to this terminal");
+  add_parsed(run.app, "--port", &followed.port, number<uint16_t>(0, UINT16_MAX),
+             "give the job a free port as $PORT, and forward this port of 127.0.0.1 to it (0: any)",
+             "N");
   run.takes_tail = true;
   use_job_help(run.app, kTail);
   run.own_codes = [] { return true; };

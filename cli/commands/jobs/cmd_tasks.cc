@@ -2,6 +2,7 @@
 // together on them.
 #include <cstdlib>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands/jobs/part_tasks.h"
 #include "cli/commands/jobs/submitting.h"
+#include "cli/commands/outside/local_port.h"
 #include "cli/help.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/text/labels.h"
@@ -30,6 +32,11 @@ absl::StatusOr<std::unique_ptr<Allocation>> allocate(Session& session, Submissio
                                                      const SubmitCommand& command) {
   RETURN_IF_ERROR(find_awaited(session, job));
   ASSIGN_OR_RETURN(JobSpec spec, job->spec());
+  if (command.port) {
+    JobOptions options = spec.options;
+    options.free_port = true;
+    spec.options = std::move(options);
+  }
   if (!spec.options->sheet_columns.empty())
     return absl::InvalidArgumentError("--sheet works only with 'xce submit'");
   if (!spec.array.empty())
@@ -76,7 +83,8 @@ TaskRun tasks_of(const SubmitCommand& command, const JobSpec& spec, JobId job) {
   if (command.options.has("--cpus")) step.share = StepShare::kExact;
   run.step.step = std::make_shared<const Step>(std::move(step));
   const bool counts_tasks = options.tasks != 0 || parts_have_tasks(spec);
-  run.tasks = (command.pty || !command.has_tasks()) && !counts_tasks ? 1 : options.tasks;
+  const bool is_single = command.pty || command.port || command.unbuffered || !command.has_tasks();
+  run.tasks = is_single && !counts_tasks ? 1 : options.tasks;
   run.tasks_per_host = options.tasks_per_host;
   if (!options.task_gres.empty()) run.gpus_per_task = options.task_gres[0].count;
   if (command.job) {  // which has more than is asked for
@@ -90,6 +98,7 @@ TaskRun tasks_of(const SubmitCommand& command, const JobSpec& spec, JobId job) {
   run.append = options.append;
   run.label = command.label;
   run.pty = command.pty;
+  run.unbuffered = command.unbuffered;
   return run;
 }
 
@@ -128,6 +137,10 @@ absl::StatusOr<int> run_alloc(const Context& context, const SubmitCommand& comma
 absl::StatusOr<int> run_with_tasks(const Context& context, const SubmitCommand& command) {
   Submission job;
   RETURN_IF_ERROR(prepare(with_command(context), command.options, &job, command.job.has_value()));
+  std::optional<LocalPort> port;  // first, so that one in use costs no allocation
+  if (command.port) {
+    ASSIGN_OR_RETURN(port, LocalPort::open(*command.port));
+  }
   // A job outlives an outage, so its script must not fail for wanting a step meanwhile.
   Connection connection = context.connection;
   if (command.job && !connection.deadline_given && std::getenv("XCE_JOB_ID") != nullptr)
@@ -153,6 +166,10 @@ absl::StatusOr<int> run_with_tasks(const Context& context, const SubmitCommand& 
       ASSIGN_OR_RETURN(tasks.job, read_job(*session, inside));
       place_tasks_by_part(*tasks.job, &tasks);
     }
+    if (port) {
+      ASSIGN_OR_RETURN(const Job served, read_job(*session, inside));
+      RETURN_IF_ERROR(port->forward_to(served, command.quiet, &tasks));
+    }
     return run_tasks(*session, tasks, tell);
   }
   ASSIGN_OR_RETURN(const auto allocation, allocate(*session, &job, command));
@@ -161,6 +178,7 @@ absl::StatusOr<int> run_with_tasks(const Context& context, const SubmitCommand& 
   tasks.allocation = allocation.get();
   tasks.step.work_dir = allocation->job().spec.work_dir;  // in which "~" has been expanded
   place_tasks_by_part(allocation->job(), &tasks);
+  if (port) RETURN_IF_ERROR(port->forward_to(allocation->job(), command.quiet, &tasks));
   ASSIGN_OR_RETURN(const int code, run_tasks(*session, tasks, tell));
   allocation->end(code);
   return code;

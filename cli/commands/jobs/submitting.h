@@ -25,10 +25,12 @@ struct SubmitCommand {
   std::vector<std::string> hosts;  // of that job
   bool all_hosts = false;
   bool label = false, pty = false;  // of tasks
+  std::optional<uint16_t> port;     // on this machine, which leads to the job's; 0: any
+  bool unbuffered = false;          // output is passed on without waiting for whole lines
 
   // Processes that start together and are connected to this terminal.
   bool has_tasks() const {
-    return label || pty || options.has("--tasks") || options.has("--tasks-per-node") ||
+    return label || pty || port || unbuffered || options.has("--tasks") || options.has("--tasks-per-node") ||
            options.is_on("--rank-variables");
   }
 };

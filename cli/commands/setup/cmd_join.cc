@@ -22,7 +22,6 @@
 #include "cli/commands/setup/private_worker.h"
 #include "cli/commands/setup/record_exchange.h"
 #include "cli/commands/setup/renewal.h"
-#include "frontend/session/token_record.h"
 #include "common/base/systemd.h"
 
 namespace xce::cli {
@@ -170,26 +169,6 @@ absl::StatusOr<int> run_renew(const Context& context, const RenewOptions& option
   return kOk;
 }
 
-struct LoginOptions {
-  uint32_t hours = 0;
-  std::string name;
-};
-
-absl::StatusOr<int> run_login(const Context& context, const LoginOptions& options) {
-  const Connection& to = context.connection;
-  ASSIGN_OR_RETURN(const std::string token,
-                   own_token(to.masters, to.tls, user_name(), options.hours * 3600));
-  if (options.name.empty())
-    try_to_record_token(to, token);
-  else
-    RETURN_IF_ERROR(record_token(to, token, options.name));
-  if (context.json)
-    print_json(Json{{"token", token}});
-  else
-    print(token + "\n");
-  return kOk;
-}
-
 absl::StatusOr<uint32_t> max_login_hours() {
   ASSIGN_OR_RETURN(const std::string text, find_text("max_login_hours", "720", {kSettings}));
   if (text.empty()) return kLoginHours;
@@ -256,18 +235,6 @@ void register_join(Registry* registry, CLI::App* pki) {
              "DIR")
       ->excludes(again)
       ->excludes(without_worker);
-
-  auto [login, wanted] = registry->add_with<LoginOptions>(
-      "login", "print a token for the REST API and the dashboard",
-      "  curl -H \"Authorization: Bearer $(xce login)\" localhost:9980/api/v1/jobs\n"
-      "  xce login --hours 720 --name ci    for a pipeline, if the cluster allows it",
-      run_login);
-  add_parsed(login.app, "--hours", &wanted.hours, number<uint32_t>(1, kMaxLoginHours),
-             "lifetime of the token in hours (the default is 12; on an 'xce up' cluster, the "
-             "default is until the cluster restarts)",
-             "N");
-  add_parsed(login.app, "--name", &wanted.name, parse_text,
-             "name of the token in 'xce token': up to 64 letters, digits and ._-", "NAME");
 
   auto [renew, renewal] = registry->add_with<RenewOptions>(
       "renew",

@@ -37,7 +37,8 @@ absl::StatusOr<std::string> find_program(const std::string& folder, const std::s
   const ssize_t size = readlink("/proc/self/exe", self, sizeof self);
   const std::string exe(self, size > 0 ? static_cast<size_t>(size) : 0);
   const std::string own = exe.substr(0, exe.rfind('/'));
-  std::vector<std::string> places = {own, absl::StrCat(own, "/../", folder), own + "/../sbin"};
+  std::vector<std::string> places = {own, absl::StrCat(own, "/../", folder), own + "/../sbin",
+                                     own + "/../libexec/xce"};
   for (const std::string& place : path_folders()) places.push_back(place);
   for (const std::string& place : places)
     if (const std::string found = absl::StrCat(place, "/", name); access(found.c_str(), X_OK) == 0)

@@ -1,0 +1,231 @@
+#!/usr/bin/env -S python3 -B
+"""A researcher works from a laptop, while primaries and API servers are killed.
+
+With --jupyter, it runs only JupyterLab, which it downloads first.
+"""
+
+import os
+import pty
+import signal
+import sys
+import unittest
+from pathlib import Path
+
+import world
+from world import HOME, PREFIX, TIMEOUT_S, URL, wait_until
+
+cluster: world.Cluster
+laptop: world.Laptop
+
+# Has a kernel run each line of input, over one WebSocket.
+KERNEL_CLIENT = """
+import json, sys, urllib.request, uuid, websocket
+made = urllib.request.urlopen("http://127.0.0.1:8888/api/kernels?token=t", b"{}")
+socket = websocket.create_connection(
+    "ws://127.0.0.1:8888/api/kernels/%s/channels?token=t" % json.load(made)["id"])
+for code in sys.stdin:
+    header = {"msg_id": uuid.uuid4().hex, "msg_type": "execute_request", "version": "5.3"}
+    socket.send(json.dumps({"header": header, "parent_header": {}, "metadata": {},
+                            "channel": "shell", "content": {"code": code, "silent": False}}))
+    while (message := json.loads(socket.recv()))["msg_type"] != "execute_result":
+        pass
+    print(message["content"]["data"]["text/plain"], flush=True)
+"""
+
+
+def setUpModule():
+    global cluster, laptop
+    cluster, laptop = world.Cluster(), world.Laptop()
+
+
+def break_everything():
+    cluster.replace_primary()
+    cluster.replace_api_servers()
+
+
+class LoggedIn(unittest.TestCase):
+    def setUp(self):
+        signal.alarm(2 * TIMEOUT_S)  # for reads of pipes
+        code, output, errors = laptop.log_in(cluster.token(name=self._testMethodName))
+        self.assertEqual(code, 0, errors)
+        self.assertRegex(output, f"^Logged in to {URL} as ann until ")
+
+    def start(self, script, **streams):
+        process = self.enterContext(laptop.start(script, **streams))
+        self.addCleanup(process.terminate)
+        return process
+
+    def exchange(self, process, line):
+        print(line, file=process.stdin, flush=True)
+        return process.stdout.readline().rstrip("\n")
+
+    def start_job(self, options=""):
+        job = laptop.run(f"xce submit --quiet {options} -- sleep 600").strip()
+        self.addCleanup(cluster.xce, "kill", job)
+        wait_until("the job runs", lambda: cluster.json("job", job)["state"] == "RUNNING")
+        return job
+
+    def start_server(self, command):
+        server = self.start(f"exec xce run --port 8888 -- {command}")
+        wait_until("it prints its address", lambda: "http://127.0.0.1:8888/" in self.error(server))
+        wait_until("it answers", lambda: laptop.attempt("curl -s 127.0.0.1:8888")[0] == 0)
+        return server
+
+    def error(self, process):
+        line = process.stderr.readline()
+        self.assertNotEqual(line, "", "it has ended")
+        return line
+
+
+class OutsideTest(LoggedIn):
+    def test_the_laptop_has_only_the_https_port(self):
+        laptop.run(f"curl -sf --cacert {PREFIX}/web.crt {URL}/livez; test ! -e {HOME}")
+        self.start("exec python3 -m http.server 8000")
+        wait_until("it listens", lambda: laptop.attempt("curl -s 127.0.0.1:8000")[0] == 0)
+        self.assertNotEqual(os.system("curl -s -m 5 --noproxy '*' 10.77.0.9:8000"), 0)
+
+    def test_every_client_works_as_the_clusters_user(self):
+        script = "echo $(id -un) $PWD $HOME $RATE"
+        want = f"ann {HOME} {HOME} 3\n"
+        self.assertEqual(laptop.run(f"RATE=3 xce run -- sh -c '{script}' </dev/null"), want)
+        self.assertEqual(laptop.run(f"RATE=3 srun -N2 sh -c '{script}'"), 2 * want)
+        laptop.run(f"RATE=3 sbatch --wait -o batch.out --wrap '{script}'")
+        self.assertEqual((HOME / "batch.out").read_text(), want)
+        laptop.run("submit true")
+        job = self.start_job()
+        self.assertIn(job, laptop.run("squeue --me -h -o %i").split())
+        self.assertIn(job, laptop.run("xce jobs --mine").split())
+        self.assertIn(job, laptop.run("python3 -c 'import xce; print(xce.Client().jobs())'"))
+
+    def test_each_submission_runs_once(self):
+        submitter = self.start("while read n; do xce submit --quiet --hold -n once -- true; done")
+        self.exchange(submitter, "first")
+        print("more\n" * 19, end="", file=submitter.stdin, flush=True)
+        break_everything()
+        output, errors = submitter.communicate(timeout=TIMEOUT_S)
+        self.assertEqual(len(output.split()), 19, errors)
+        jobs = cluster.json("jobs", "--user", "ann", "--name", "once")["jobs"]
+        self.assertEqual(len(jobs), 20)
+
+    def test_files_travel_both_ways(self):
+        laptop.run("mkdir project; head -c 30M /dev/urandom >project/data")
+        train = "sh -c 'cp data model; echo trained'"
+        job = laptop.run(f"xce submit --quiet --upload project -- {train}").strip()
+        break_everything()
+        self.assertEqual(laptop.run(f"xce wait --quiet {job}; xce logs {job}"), "trained\n")
+        laptop.run(f"xce cp {job}:model .; cmp model project/data")
+        self.assertEqual(laptop.run("cd project; xce run --upload . -- ls data"), "data\n")
+
+    def test_pythons_executor_needs_no_settings(self):
+        program = "import xce; print(list(xce.Executor().map(lambda n: n * n, [2, 3])))"
+        self.assertEqual(laptop.run(f"python3 -c '{program}'"), "[4, 9]\n")
+
+    def test_piped_input_arrives_once_and_in_order(self):
+        copier = self.start("seq 3000000 | xce run -- cat")
+        self.assertEqual(copier.stdout.readline(), "1\n")
+        break_everything()
+        lines = copier.stdout.read().split()
+        self.assertTrue(lines == list(map(str, range(2, 3000001))), len(lines))
+        self.assertEqual(copier.wait(), 0)
+
+    def test_a_terminal_survives(self):
+        keyboard, terminal = pty.openpty()
+        shell = self.start("exec xce run --pty -- sh", stdin=terminal)
+        os.write(keyboard, b"n=41; tty\r")
+        wait_until("it has a terminal", lambda: "/dev/pts/" in shell.stdout.readline())
+        break_everything()
+        os.write(keyboard, b"exit $((n + 1))\r")
+        self.assertEqual(shell.wait(TIMEOUT_S), 42)
+
+    def test_a_download_from_a_port_survives(self):
+        (HOME / "model").write_bytes(os.urandom(30 << 20))
+        server = self.start_server("python3 -m http.server --bind 127.0.0.1 '$PORT'")
+        self.assertIn("cannot listen on port 8888", laptop.attempt("xce run --port 8888 true")[2])
+        download = self.start("exec curl -sS 127.0.0.1:8888/model")
+        first = download.stdout.buffer.read(1)
+        break_everything()
+        self.assertTrue(first + download.stdout.buffer.read() == (HOME / "model").read_bytes())
+        server.terminate()
+        self.assertEqual(server.wait(TIMEOUT_S), 128 + signal.SIGTERM)
+
+    def test_openssh_reaches_a_job_and_survives(self):
+        job = self.start_job(f"""--env 'ODD=a "b" \\"c' --env PATH={PREFIX}/bin:/usr/bin:/bin""")
+        self.assertEqual(laptop.run(f"xce ssh {job}", "echo $XCE_JOB_ID"), f"{job}\n")
+        laptop.run("mkdir -p .ssh; xce ssh --config >.ssh/config")
+        session = self.start(f"exec ssh xce-{job} sh")
+        self.assertEqual(self.exchange(session, "n=41; echo $XCE_JOB_ID $(id -un)"), f"{job} ann")
+        self.assertEqual(self.exchange(session, "printenv ODD"), 'a "b" \\"c')
+        break_everything()
+        self.assertEqual(self.exchange(session, "echo $((n + 1))"), "42")
+        laptop.run(f"echo notes >notes; scp notes xce-{job}:")
+        self.assertEqual((HOME / "notes").read_text(), "notes\n")
+        self.assertIn("/dev/pts/", laptop.run(f"ssh -tt xce-{job} tty"))
+
+    def assert_streams_end(self, change, reason):
+        shell = self.start(f"exec xce ssh {self.start_job()}")
+        self.assertEqual(self.exchange(shell, "echo here"), "here")
+        change()
+        self.assertNotEqual(shell.wait(TIMEOUT_S), 0)
+        self.assertIn(reason, shell.stderr.read())
+
+    def test_a_revoked_token_ends_streams(self):
+        revoke = ["token", "revoke", "--user", "ann", self._testMethodName]
+        self.assert_streams_end(lambda: cluster.xce(*revoke), "revoked")
+        self.assertRegex(laptop.attempt("xce jobs")[2], f"revoked.*xce login {URL}")
+
+    def test_a_block_ends_streams(self):
+        self.addCleanup(cluster.xce, "unblock", "ann")
+        self.assert_streams_end(lambda: cluster.xce("block", "ann"), "blocked")
+
+    def test_a_logout_ends_streams_and_leaves_nothing(self):
+        self.assert_streams_end(lambda: laptop.run("xce logout"), "logged out")
+        laptop.run("test ! -e .config/xce/login; ! pgrep -u me -x xce_tunnel")
+
+    def test_a_refused_login_keeps_the_present_one(self):
+        self.assertIn("requires the role user", laptop.log_in(cluster.token("viewer"))[2])
+        self.assertIn("token", laptop.log_in("a.b.c")[2])
+        self.assertIn("no new tokens", laptop.attempt("xce login")[2])
+        laptop.run("xce queues")
+
+
+class JupyterTest(LoggedIn):
+    def test_a_notebook_keeps_its_connection(self):
+        python = f"{PREFIX}/jupyter/bin/python"
+        self.start_server(
+            f"{python} -m jupyterlab --port '$PORT' --no-browser --IdentityProvider.token=t "
+            "--log-level=ERROR"
+        )
+        self.assertIn("<title>JupyterLab", laptop.run("curl -sf '127.0.0.1:8888/lab?token=t'"))
+        laptop.run("cat >client.py", KERNEL_CLIENT)
+        notebook = self.start(f"exec {python} client.py")
+        self.assertEqual(self.exchange(notebook, "n = 41; n"), "41")
+        break_everything()
+        self.assertEqual(self.exchange(notebook, "n + 1"), "42")
+
+
+def jupyter_folder():
+    sys.path.append(str(world.ROOT / "e2e/system/slurm"))
+    import packages
+
+    requirements = Path(__file__).with_name("jupyter-requirements.txt")
+
+    def make(folder):
+        packages.quietly([sys.executable, "-m", "venv", str(folder)])
+        packages.quietly([folder / "bin/pip", "install", "--no-deps", "-r", requirements])
+
+    return packages.install("jupyter", requirements.read_text(), make)
+
+
+def time_out(*_):
+    raise TimeoutError
+
+
+if __name__ == "__main__":
+    jupyter = jupyter_folder() if "--jupyter" in sys.argv else None
+    world.enter_namespaces()
+    signal.signal(signal.SIGALRM, time_out)
+    world.install()
+    if jupyter:
+        world.share(jupyter, "jupyter")
+    words = [word for word in sys.argv if word != "--jupyter"]
+    unittest.main(argv=words, defaultTest="JupyterTest" if jupyter else "OutsideTest", verbosity=2)
