@@ -161,6 +161,17 @@ class OutsideTest(LoggedIn):
         self.assertEqual((HOME / "notes").read_text(), "notes\n")
         self.assertIn("/dev/pts/", laptop.run(f"ssh -tt xce-{job} tty"))
 
+    def test_a_service_is_started_and_called(self):
+        (HOME / "page").write_text("served")
+        laptop.run("xce serve --name web --replicas 2 --ready / -- python3 -m http.server '$PORT'")
+        self.addCleanup(laptop.run, "xce serve stop web")
+        wait_until("both are ready", lambda: "2/2" in laptop.run("xce serve list"))
+        headers = f"-H 'Host: web--ann.localhost' -H 'Authorization: Bearer {cluster.token()}'"
+        call = f"curl -sSf --cacert {PREFIX}/web.crt {headers} {URL}/page"
+        self.assertEqual(laptop.run(call), "served")
+        break_everything()
+        wait_until("a new API server knows it", lambda: laptop.attempt(call)[1] == "served")
+
     def assert_streams_end(self, change, reason):
         shell = self.start(f"exec xce ssh {self.start_job()}")
         self.assertEqual(self.exchange(shell, "echo here"), "here")

@@ -147,7 +147,8 @@ class Cluster:
 
     def token(self, role: str = "user", name: str = "laptop") -> str:
         flags = [f"--key={SITE}/token.key", "--user=ann", f"--role={role}", f"--name={name}"]
-        return subprocess.check_output([PREFIX / "sbin/xce_apiserver", "token", *flags], text=True)
+        command = [f"{PREFIX}/sbin/xce_apiserver", "token", *flags]
+        return subprocess.check_output(command, text=True).strip()
 
     def replace_primary(self) -> None:
         """Kills the primary, and starts it again."""
