@@ -226,7 +226,9 @@ void print_outcome(const Context& context, const RequeueOptions& options, const 
   const bool has_downstream = count_jobs(plan.preview, [](const JobEffect& of) {
                                 return of.downstream && is_done(of);
                               }) != 0;
-  if (has_downstream) print(plan_table(plan.preview, kMaxPlanRows));
+  if (has_downstream || !options.filter.tags.empty()) {
+    print(plan_table(plan.preview, kMaxPlanRows));
+  }
   if (has_downstream || options.selects() || (accepted.empty() && changed != 0)) {
     return print(absl::StrCat("Requeued ", count_words(changed, "job", "jobs"), "\n"));
   }
