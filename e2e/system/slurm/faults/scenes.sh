@@ -50,6 +50,7 @@ mkdir gone
 scene "the current folder is deleted" \
   "$(cd gone && rmdir ../gone && { sbatch --wrap true 2>/dev/null || echo refused; })"
 
+# The final state is a documented difference: NODE_FAIL in Slurm, and CANCELLED in XCE.
 lose_host() { # OPTION: prints the job's fate after its only host is declared down
   local job host
   job=$(batch "$1" -o /dev/null --wrap 'sleep 600')
@@ -57,7 +58,8 @@ lose_host() { # OPTION: prints the job's fate after its only host is declared do
   host=$(squeue -h -j "$job" -o %N)
   scontrol update NodeName="$host" State=DOWN Reason=test
   await "! squeue -h -j $job -o %N | grep -qx $host"
-  fate "$job" | grep -E 'Restarts|NODE_FAIL'
+  fate "$job" | grep Restarts
+  [ -n "$(squeue -h -j "$job" -o %T)" ] || echo ended
   scancel "$job"
 }
 scene "a host goes down" "$(lose_host --comment=restarts)"
