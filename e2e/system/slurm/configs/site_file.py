@@ -8,9 +8,9 @@ MAX_NODES = 16
 # These name the site's machines, files and programs, need a database or cgroups, or are obsolete.
 LOCAL_KEYS = re.compile(
     r"(Accounting|AcctGather|Auth|Backup|Control|JobAcctGather|JobComp|Slurmctld|Slurmd|SlurmSched"
-    r"|HealthCheck|Prolog|Epilog|TaskPlugin)\w*"
+    r"|HealthCheck|TaskPlugin)\w*|\w*(Prolog|Epilog|Program|Plugins|PlugStack)\w*"
     r"|FastSchedule|MailProg|PluginDir|ProctrackType|SlurmUser|StateSaveLocation"
-    r"|NodeAddr|NodeHostname|Port",
+    r"|NodeAddr|NodeHostname|Port|MemSpecLimit|CoreSpecCount|CpuSpecList",
     re.IGNORECASE,
 )
 
