@@ -1,5 +1,6 @@
-// A year's usage report. The controller starts from a snapshot that holds a generated ledger.
+// A year's reports. The controller starts from a snapshot that holds a generated ledger.
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "bench/bench.h"
+#include "bench/year_of_hosts.h"
 #include "bench/year_of_usage.h"
 #include "common/base/json_parse.h"
 #include "common/base/status_macros.h"
@@ -28,21 +30,32 @@ state::LedgerTime start_of_year(absl::CivilYear year) {
   return state::ledger_time(absl::ToUnixMillis(absl::FromCivil(year, absl::UTCTimeZone())));
 }
 
-absl::StatusOr<std::unique_ptr<state::State>> state_with_ledger(const state::Ledger& ledger) {
+struct YearRecords {
+  state::Ledger ledger;
+  state::Books books;
+  state::HostHistory history;
+};
+
+absl::StatusOr<std::unique_ptr<state::State>> state_with_ledger(const YearRecords& records) {
+  const auto& [ledger, books, history] = records;
   state::SavedTotals totals;
   totals.version = own_version();
   totals.applied = 1000;
   totals.now_ms = absl::ToUnixMillis(absl::Now());
   totals.ledger = ledger.head();
+  totals.books = books.head();
   state::StateBuilder builder;
   builder.totals(totals);
   builder.queue(state::State().queues().at("default"));
   for (const auto& [key, line] : ledger.lines()) builder.ledger_line(key, line);
+  for (const auto& [key, tally] : books.tallies()) builder.tally(key, tally);
+  for (const auto& [host, periods] : history.all()) builder.host_periods(periods);
+  builder.repair_ledger();  // the hosts are gone
   return builder.finish();
 }
 
-absl::Status restart_with_ledger(Cluster* cluster, const state::Ledger& ledger) {
-  ASSIGN_OR_RETURN(const auto filled, state_with_ledger(ledger));
+absl::Status restart_with_ledger(Cluster* cluster, const YearRecords& records) {
+  ASSIGN_OR_RETURN(const auto filled, state_with_ledger(records));
   cluster->controller(0).terminate();
   cluster->lose_disk(0);
   consensus::Founding founding;
@@ -64,16 +77,34 @@ absl::Status restart_with_ledger(Cluster* cluster, const state::Ledger& ledger) 
              : absl::OkStatus();
 }
 
-bool report_has_totals(const std::string& text, uint64_t jobs, uint64_t cpu_s) {
-  auto report = try_parse_json<nlohmann::json>(text);
-  return report.is_object() && report["total"]["jobs"] == jobs &&
-         report["total"]["used_s"]["cpu"] == cpu_s;
+struct YearReport {
+  std::string id, title, detail;
+  std::vector<std::string> arguments;
+  std::function<bool(nlohmann::json& total)> is_right;
+};
+
+void time_report(Run* run, const std::vector<std::string>& env, const YearReport& report) {
+  Samples times;
+  for (int round = 0; round < run->settings.pick(3, 11, 31); ++round) {
+    const auto begin = Clock::now();
+    const e2e::Finished done = e2e::run("cli/xce", report.arguments, env);
+    times.add(since_us(begin));
+    auto answer = try_parse_json<nlohmann::json>(done.out);
+    if (done.code != 0 || !answer.is_object() || !report.is_right(answer["total"]))
+      return run->failed("wrong report: " + done.err + done.out.substr(0, 1000));
+  }
+  Row row{report.id, report.title, times.quantile(0.5) / 1000, "ms"};
+  row.detail = absl::StrCat("longest ", ms(times.quantile(1)), "; ", report.detail);
+  row.target = absl::StrCat("<= ", kTargetReportMs, " ms");
+  row.met = row.value <= kTargetReportMs;
+  row.bound = "summing the points of the ledger";
+  run->report.add(std::move(row));
 }
 
 }  // namespace
 
 void yearly_report(Run* run) {
-  if (!run->settings.wants({"report"})) return;
+  if (!run->settings.wants({"report", "report-hosts"})) return;
   ClusterOptions options;
   options.controllers = 1;
   const auto cluster = run->cluster(options);
@@ -81,32 +112,35 @@ void yearly_report(Run* run) {
   const uint64_t jobs = run->settings.pick(100'000, 5'000'000, 5'000'000);
   note(absl::StrCat("a ledger of ", jobs, " jobs"));
   const absl::CivilYear year = absl::ToCivilYear(absl::Now(), absl::UTCTimeZone()) - 1;
-  state::Ledger ledger;
-  const uint64_t cpu_s = charge_year(jobs, {start_of_year(year), start_of_year(year + 1)}, &ledger);
-  if (const absl::Status status = restart_with_ledger(cluster.get(), ledger); !status.ok())
+  const state::LedgerSpan span{start_of_year(year), start_of_year(year + 1)};
+  YearRecords records;
+  const uint64_t cpu_s = charge_year(jobs, span, &records.ledger);
+  const uint32_t hosts = 10'000;
+  const uint64_t capacity_s = record_year(hosts, span, &records.books, &records.history);
+  if (const absl::Status status = restart_with_ledger(cluster.get(), records); !status.ok())
     return run->failed("no controller with a large ledger: " + status.ToString());
 
   const e2e::ClientTls tls = cluster->user_certificate();
   const std::vector<std::string> env = {"XCE_MASTERS=" + cluster->masters(), "XCE_TLS_CA=" + tls.ca,
                                         "XCE_TLS_CERT=" + tls.cert, "XCE_TLS_KEY=" + tls.key,
                                         "TZ=UTC"};
-  Samples times;
-  for (int round = 0; round < run->settings.pick(3, 11, 31); ++round) {
-    const auto begin = Clock::now();
-    const e2e::Finished done =
-        e2e::run("cli/xce", {"report", "--year", absl::StrCat(year.year()), "--json"}, env);
-    times.add(since_us(begin));
-    if (done.code != 0 || !report_has_totals(done.out, jobs, cpu_s))
-      return run->failed("wrong usage report: " + done.err + done.out.substr(0, 1000));
-  }
-  Row row{"report", absl::StrCat("xce report for a year of ", jobs, " jobs (p50)"),
-          times.quantile(0.5) / 1000, "ms"};
-  row.detail = absl::StrCat("longest ", ms(times.quantile(1)), "; the ledger has ",
-                            ledger.lines().size(), " lines and ", ledger.points(), " points");
-  row.target = absl::StrCat("<= ", kTargetReportMs, " ms");
-  row.met = row.value <= kTargetReportMs;
-  row.bound = "summing the points of the ledger";
-  run->report.add(std::move(row));
+  const std::string number = absl::StrCat(year.year());
+  time_report(run, env,
+              {"report",
+               absl::StrCat("xce report for a year of ", jobs, " jobs (p50)"),
+               absl::StrCat("the ledger has ", records.ledger.lines().size(), " lines and ",
+                            records.ledger.points(), " points"),
+               {"report", "--year", number, "--json"},
+               [&](nlohmann::json& total) {
+                 return total["jobs"] == jobs && total["used_s"]["cpu"] == cpu_s;
+               }});
+  time_report(run, env,
+              {"report-hosts",
+               absl::StrCat("xce report --utilization for a year of ", hosts, " hosts (p50)"),
+               absl::StrCat("the books have ", records.books.points(), " points and ",
+                            records.history.size(), " periods"),
+               {"report", "--utilization", "--by", "queue", "--year", number, "--json"},
+               [&](nlohmann::json& total) { return total["capacity_s"]["cpu"] == capacity_s; }});
 }
 
 }  // namespace xce::bench

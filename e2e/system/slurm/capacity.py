@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """One history of jobs, drains and reservations, as sreport and sacctmgr must show it.
 
-Real Slurm passes too: e2e/system/slurm/diff/real_slurm.sh --queries e2e/system/slurm/capacity.py
+Real Slurm passes too, from minute 30 of an hour on, when its sreport includes that hour:
+    e2e/system/slurm/diff/real_slurm.sh --queries e2e/system/slurm/capacity.py
 """
 
 import pathlib
@@ -52,31 +53,33 @@ def figures(folder: pathlib.Path) -> list[int]:
 
 def a_scripted_history(folder: pathlib.Path) -> None:
     allocated, down, planned_down = Bounds(), Bounds(), Bounds()
-    job = submit(folder, "-H -w n1 -c 4 --wrap 'sleep 600'")
+    job = submit(folder, "-H -w n4 -c 4 --wrap 'sleep 600'")
     in_state = 'until [ "$(squeue -h -t all -j {} -o %T)" = {} ]; do sleep 0.1; done'
     start = f"scontrol release {job}; {in_state.format(job, 'RUNNING')}"
     hold(folder, start, f"scancel {job}; {in_state.format(job, 'CANCELLED')}", 4, allocated)
     await_state(folder, job, "CANCELLED")
-    update = "scontrol update nodename=n2 state="
-    hold(folder, f"{update}drain reason=fan", f"{update}resume", HOST_CPUS, down)
-    hold(folder, f"{update}drain reason='new disk'", f"{update}resume", HOST_CPUS, down)
+    for host, reason in (("n2", "fan"), ("n1", "new disk")):
+        update = f"scontrol update nodename={host} state="
+        hold(folder, f"{update}drain reason='{reason}'", f"{update}resume", HOST_CPUS, down)
     reserve(folder, "course", "nodes=n4", allocated)
     reserve(folder, "repairs", "nodes=n3 flags=maint", planned_down)
 
-    eventually(folder, EVENTS, "n2|DRAIN|fan|root(0)\nn2|DRAIN|new disk|root(0)")
-    expect(folder, f"{EVENTS} reason=disk", "n2|DRAIN|new disk|root(0)")
-    expect(folder, f"{EVENTS} nodes=n1", "")
+    eventually(folder, EVENTS, "n2|DRAIN|fan|root(0)\nn1|DRAIN|new disk|root(0)")
+    expect(folder, f"{EVENTS} reason=disk", "n1|DRAIN|new disk|root(0)")
+    expect(folder, f"{EVENTS} nodes=n3", "")
     expect(folder, f"{EVENTS} states=drain", "")  # only the open ones
 
     wanted = (allocated, down, planned_down)
 
     def agrees() -> bool:
         found = figures(folder)
-        print(found, wanted, flush=True)
-        within = all(one.least <= value <= one.most for one, value in zip(wanted, found[:3], strict=True))
-        return within and sum(found[:-1]) == found[-1]
+        within = all(one.least <= n <= one.most for one, n in zip(wanted, found, strict=False))
+        return bool(found) and within and sum(found[:-1]) == found[-1]
 
-    cases.wait_for("the figures", agrees)  # Slurm's database lags
+    try:
+        cases.wait_for("the figures", agrees)  # Slurm's database lags
+    except cases.Failed:
+        raise cases.Failed(f"sreport shows {figures(folder)}, not {wanted}") from None
     past = "sreport -nP cluster utilization start=2020-01-01 end=2020-02-01 2>/dev/null"
     expect(folder, past, "")
 
