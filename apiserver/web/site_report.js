@@ -23,7 +23,9 @@ const MAX_HOSTS = 20,
 export const TOPICS = {
   utilization: {
     groups: ["queue", "pool"],
-    measures: "capacity allocated reserved maintenance drained down powering unknown idle".split(" "),
+    measures: "capacity allocated reserved maintenance drained down powering unknown idle".split(
+      " ",
+    ),
     colors: ["running", "gpu", "done", "waiting", "failed", "accent", "quiet", "line"],
     unit: "of capacity",
   },
@@ -72,7 +74,9 @@ function chartOf(name, { intervals, total }, resource) {
     { measures, colors } = topic;
   // The last value is repeated at the end of its interval.
   const steps = [...intervals, intervals.at(-1)];
-  const times = steps.map((one, i) => Date.parse(i < intervals.length ? one.since_time : one.until_time));
+  const times = steps.map((one, i) =>
+    Date.parse(i < intervals.length ? one.since_time : one.until_time),
+  );
   const chart = { times, from: times[0], to: times.at(-1), stepped: true };
   if (!colors) {
     const values = steps.map((one) => percentOf(topic, one, resource));
@@ -88,7 +92,9 @@ function chartOf(name, { intervals, total }, resource) {
   const lines = measures.slice(1).map((measure, i) => ({
     name: measure,
     kind: colors[i],
-    values: steps.map((one) => secondsOf(one, measure, resource) / (isLoss ? 3600 : lengthInSeconds(one))),
+    values: steps.map(
+      (one) => secondsOf(one, measure, resource) / (isLoss ? 3600 : lengthInSeconds(one)),
+    ),
   }));
   return figure({
     ...chart,
@@ -114,10 +120,24 @@ function figuresTable(name, { rows, total }, by) {
     ]);
   return table(
     "Hours",
-    [...by, ...(hasAttempts ? ["attempts"] : []), "resource", ...measures, ...(hasPercent ? [name] : [])].map(capitalized),
     [
-      ...rows.slice(0, MAX_ROWS).flatMap((/** @type {Resource} */ row) => lines(row, by.map((key) => row[key] || "(none)"))),
-      ...lines(total, by.map((_, i) => (i === 0 ? "(total)" : ""))),
+      ...by,
+      ...(hasAttempts ? ["attempts"] : []),
+      "resource",
+      ...measures,
+      ...(hasPercent ? [name] : []),
+    ].map(capitalized),
+    [
+      ...rows.slice(0, MAX_ROWS).flatMap((/** @type {Resource} */ row) =>
+        lines(
+          row,
+          by.map((key) => row[key] || "(none)"),
+        ),
+      ),
+      ...lines(
+        total,
+        by.map((_, i) => (i === 0 ? "(total)" : "")),
+      ),
     ],
     "Nothing was recorded in this period.",
   );
@@ -128,11 +148,13 @@ const hostsTable = (hosts) =>
   table(
     "Hosts that lost most",
     ["Host", "Attempts", ...PLOTTED.map(titleOf)],
-    hosts.slice(0, MAX_HOSTS).map((row) => [
-      hostLinks([row.host]),
-      row.attempts,
-      ...PLOTTED.map((resource) => inHours(secondsOf(row, "lost", resource))),
-    ]),
+    hosts
+      .slice(0, MAX_HOSTS)
+      .map((row) => [
+        hostLinks([row.host]),
+        row.attempts,
+        ...PLOTTED.map((resource) => inHours(secondsOf(row, "lost", resource))),
+      ]),
   );
 
 /** @param {string} name a key of TOPICS @param {Resource} report @param {string[]} by */

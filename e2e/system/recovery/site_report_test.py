@@ -66,8 +66,12 @@ class SiteReportTest(unittest.TestCase):
         utilization = report("utilization", "--by", "queue")
         self.assertEqual(utilization["notice_codes"][-1]["reason_code"], "records_begin_later")
         normal, short = (row for row in utilization["rows"] if row["queue"] != "default")
-        self.assertEqual((normal["down_s"], short["down_s"]["cpu"]), (utilization["total"]["down_s"], 0))
-        parts = [value["cpu"] for key, value in normal.items() if key not in ("queue", "capacity_s")]
+        self.assertEqual(
+            (normal["down_s"], short["down_s"]["cpu"]), (utilization["total"]["down_s"], 0)
+        )
+        parts = [
+            value["cpu"] for key, value in normal.items() if key not in ("queue", "capacity_s")
+        ]
         self.assertEqual(sum(parts), normal["capacity_s"]["cpu"])
 
 
