@@ -1,7 +1,7 @@
 // xce_scheduler: joins the cluster, decides which waiting job starts where, and publishes its
 // decisions.
 //
-// Threads: main publishes; a picker and an allocator (pipeline/); one waits for signals; libxce has
+// Threads: main publishes; a planner owns the view (pipeline/); one waits for signals; libxce has
 // its own.
 #include <signal.h>
 #include <spdlog/spdlog.h>

@@ -22,7 +22,6 @@ OrderSettings order_settings_of(const Scheduling& settings) {
                    settings.priority_weight_fair_share, settings.priority_weight_qos,
                    settings.priority_weight_queue,      settings.priority_max_age_s,
                    settings.priority_favor_small};
-  order.preempt_for_limits = order.preempt_least_harm = order.guarantees_count_only_gpus = true;
   return order;
 }
 

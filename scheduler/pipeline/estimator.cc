@@ -51,10 +51,7 @@ void Estimator::run() {
 void Estimator::estimate(uint64_t epoch) {
   const int64_t now_ms = now_ms_();
   size_t waiting = 0;
-  {
-    std::lock_guard<std::mutex> lock(shared_->mutex);
-    waiting = shared_->view.waiting();
-  }
+  shared_->call([&] { waiting = shared_->view.waiting(); });
   if (waiting == 0) {
     told_.clear();  // the primary forgets jobs that do not wait
     plan_.set({});

@@ -1,7 +1,7 @@
 // Tells the primary when waiting jobs may start, from time to time.
 //
-// One thread of its own. The view is locked only while a slice of it is copied; the work takes at most a
-// twentieth of the time. Only what changed noticeably is sent; after a new connection or in a new
+// One thread of its own. It works on a copy of the view, for at most a twentieth
+// of the time. Only what changed noticeably is sent; after a new connection or in a new
 // epoch everything, since the primary that has it may be gone.
 #ifndef XCE_SCHEDULER_PIPELINE_ESTIMATOR_H_
 #define XCE_SCHEDULER_PIPELINE_ESTIMATOR_H_
@@ -17,9 +17,9 @@
 
 #include "common/base/log.h"
 #include "libxce/client/link.h"
-#include "scheduler/pipeline/decision.h"
-#include "scheduler/pipeline/scheduler_session.h"
 #include "scheduler/pipeline/latest_plan.h"
+#include "scheduler/pipeline/scheduler_session.h"
+#include "scheduler/pipeline/shared_view.h"
 #include "scheduler/policy/explain/estimate.h"
 
 namespace xce::sched {

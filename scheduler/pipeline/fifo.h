@@ -6,6 +6,7 @@
 #include <condition_variable>
 #include <cstddef>
 #include <deque>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <utility>
@@ -15,14 +16,15 @@ namespace xce::sched {
 template <typename T>
 class Fifo {
  public:
-  explicit Fifo(size_t capacity) : capacity_(capacity) {}
+  // `on_room` is called when a full channel has room again.
+  Fifo(size_t capacity, std::function<void()> on_room)
+      : capacity_(capacity), on_room_(std::move(on_room)) {}
 
-  // Waits for room. False, without taking the item, once closed.
-  bool put(T item) {
-    std::unique_lock<std::mutex> lock(mutex_);
-    changed_.wait(lock, [this] { return closed_ || items_.size() < capacity_; });
-    if (closed_) return false;
-    items_.push_back(std::move(item));
+  // Takes the item, unless there is no room.
+  bool try_put(T* item) {
+    std::lock_guard<std::mutex> lock(mutex_);
+    if (closed_ || items_.size() >= capacity_) return false;
+    items_.push_back(std::move(*item));
     changed_.notify_all();
     return true;
   }
@@ -36,7 +38,9 @@ class Fifo {
     if (items_.empty()) return std::nullopt;
     std::optional<T> item(std::move(items_.front()));
     items_.pop_front();
-    changed_.notify_all();
+    const bool was_full = items_.size() + 1 == capacity_;
+    lock.unlock();
+    if (was_full) on_room_();
     return item;
   }
 
@@ -69,6 +73,7 @@ class Fifo {
   std::condition_variable changed_;
   std::deque<T> items_;
   const size_t capacity_;
+  const std::function<void()> on_room_;
   bool closed_ = false;
   bool poked_ = false;
 };

@@ -14,8 +14,8 @@
 #include "scheduler/pipeline/read_outlook.h"
 #include "scheduler/pipeline/trial_job.h"
 #include "scheduler/policy/explain/why.h"
+#include "scheduler/policy/limits/quotas.h"
 #include "scheduler/policy/placement/selector.h"
-#include "scheduler/policy/round/quotas.h"
 
 namespace xce::sched {
 namespace {

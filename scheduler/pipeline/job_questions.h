@@ -7,7 +7,7 @@
 #include <string>
 
 #include "model/types/access.h"
-#include "scheduler/pipeline/decision.h"
+#include "scheduler/pipeline/shared_view.h"
 #include "scheduler/policy/explain/outlook.h"
 
 namespace xce::sched {

@@ -61,8 +61,7 @@ bool LedgerReader::read() {
   has_past_ = has_past_ || page.began_ms == 0 ||
               (page.now_ms - page.began_ms) / half_life_ms_ >= kHalfLivesToForget ||
               read_jobs_before(page.began_ms);
-  std::lock_guard<std::mutex> lock(shared_->mutex);
-  shared_->view.usage().put_ledger(page);
+  shared_->call([&] { shared_->view.usage().put_ledger(page); });
   return has_past_;
 }
 
@@ -79,8 +78,9 @@ bool LedgerReader::read_jobs_before(int64_t began_ms) {
     filter.after_id = page.next_after_id;
     if (filter.after_id == 0) break;
   }
-  std::lock_guard<std::mutex> lock(shared_->mutex);
-  for (const Job& job : past) shared_->view.usage().put_before_ledger(job);
+  shared_->call([&] {
+    for (const Job& job : past) shared_->view.usage().put_before_ledger(job);
+  });
   return true;
 }
 

@@ -12,7 +12,7 @@
 #include <mutex>
 
 #include "libxce/client/link.h"
-#include "scheduler/pipeline/decision.h"
+#include "scheduler/pipeline/shared_view.h"
 
 namespace xce::sched {
 

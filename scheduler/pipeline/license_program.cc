@@ -79,13 +79,13 @@ void LicenseProgram::compare() {
     PolicyControl change;
     change.policy.kind = PolicyKind::kLicense;
     change.policy.license = license;
-    {
-      std::lock_guard<std::mutex> lock(shared_->mutex);
-      const Policy* known = shared_->view.rules().policy(key_of(change.policy));
-      if (known != nullptr && known->license.total == license.total &&
-          known->license.elsewhere == license.elsewhere)
-        continue;
-    }
+    bool is_known = false;
+    shared_->call([&] {
+      const Policy* const known = shared_->view.rules().policy(key_of(change.policy));
+      is_known = known != nullptr && known->license.total == license.total &&
+                 known->license.elsewhere == license.elsewhere;
+    });
+    if (is_known) continue;
     if (stop_) return;
     if (link_->write(change) < 0) {
       log_(XCE_LOG_WARN,

@@ -16,8 +16,8 @@
 #include "absl/status/statusor.h"
 #include "common/base/log.h"
 #include "libxce/client/link.h"
-#include "scheduler/pipeline/decision.h"
 #include "scheduler/pipeline/scheduler_session.h"
+#include "scheduler/pipeline/shared_view.h"
 
 namespace xce::sched {
 

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/policy/pass/trial.h"
 
 namespace xce::sched {
 namespace {
@@ -76,8 +77,7 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
                 },
                 [this](const Policy& policy) { offer_settings(policy); }},
                log),
-      round_requests_(options.round_requests),
-      decisions_(options.decisions_capacity),
+      decisions_(options.decisions_capacity, [this] { wake(); }),
       publisher_(
           link, &session_, &shared_, &decisions_, options.publisher, now_ms, [this] { replan(); },
           log),
@@ -98,9 +98,9 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
 Pipeline::~Pipeline() { stop(); }
 
 void Pipeline::run() {
+  shared_.own([this] { wake(); });
+  std::thread planner([this] { plan(); });
   std::thread session([this] { session_.run(); });
-  std::thread picker([this] { pick(); });
-  std::thread allocator([this] { allocate(); });
   std::thread estimator([this] { estimator_.run(); });
   std::thread questions([this] { questions_.run(); });
   std::thread licenses([this] { licenses_.run(); });
@@ -111,8 +111,7 @@ void Pipeline::run() {
   publisher_.run();
   stop();
   session.join();
-  picker.join();
-  allocator.join();
+  planner.join();
   estimator.join();
   questions.join();
   licenses.join();
@@ -135,13 +134,12 @@ void Pipeline::stop() {
     stop_ = true;
     inbox_filled_.notify_all();
   }
-  round_requests_.close();
   decisions_.close();
 }
 
 std::string Pipeline::stats() const {
   const PublisherStats& s = publisher_.stats();
-  return absl::StrCat(rounds_picked_.load(), " scheduling rounds, ", s.published.load(),
+  return absl::StrCat(passes_.load(), " scheduling rounds, ", s.published.load(),
                       " decisions published (", s.dispatched.load(), " job starts, ",
                       s.reasons.load(), " pending reasons), ", s.refused.load(),
                       " job starts refused, ", s.evicted.load(), " preemptions, ", s.retries.load(),
@@ -176,43 +174,45 @@ void Pipeline::replan() {
   inbox_filled_.notify_one();
 }
 
+void Pipeline::wake() {
+  std::lock_guard<std::mutex> lock(mutex_);
+  is_woken_ = true;
+  inbox_filled_.notify_one();
+}
+
 std::string Pipeline::status() {
-  size_t waiting;
-  {
-    std::lock_guard<std::mutex> lock(shared_.mutex);
-    waiting = shared_.view.waiting();
-  }
+  size_t waiting = 0;
+  shared_.call([&] { waiting = shared_.view.waiting(); });
   return absl::StrCat("epoch ", session_.epoch(), ", ", waiting, " jobs wait; ", stats());
 }
 
 // ---- stages
 
-void Pipeline::apply(uint64_t retake, const std::vector<std::pair<Index, Event>>& events) {
-  bool unasked = false, has_pools = false;
-  const int64_t now = now_ms_();
-  shared_.update(retake, [&] {
-    shared_.view.set_now(now);
-    for (const auto& [revision, event] : events) {
-      std::visit(Apply{&shared_.view, revision}, event);
-      if (const auto* changed = std::get_if<SchedulerChanged>(&event))
-        shared_.reach_epoch(changed->epoch);
-      // An association without usage may have been reset.
-      if (const auto* policy = std::get_if<Policy>(&event);
-          policy != nullptr && policy->kind == PolicyKind::kAssociation &&
-          policy->association.used.empty())
-        ledger_.wake();
+void Pipeline::apply(uint64_t retake, const Events& events) {
+  if (retake != shared_.retake) return;
+  View& view = shared_.view;
+  view.set_now(now_ms_());
+  for (const auto& [revision, event] : events) {
+    std::visit(Apply{&view, revision}, event);
+    if (const auto* changed = std::get_if<SchedulerChanged>(&event)) {
+      shared_.reach_epoch(changed->epoch);
     }
-    unasked = shared_.view.tracker().has_unasked();
-    has_pools = shared_.view.rules().has_pools();
-  });
-  has_news_ = true;
-  if (has_pools) pools_.wake();
-  if (unasked) decisions_.poke();
+    // An association without usage may have been reset.
+    if (const auto* policy = std::get_if<Policy>(&event);
+        policy != nullptr && policy->kind == PolicyKind::kAssociation &&
+        policy->association.used.empty()) {
+      ledger_.wake();
+    }
+  }
+  if (view.rules().has_pools()) pools_.wake();
+  if (!view.tracker().has_unasked()) return;
+  shared_.has_questions = true;
+  decisions_.poke();
 }
 
 // A dispatch names the highest index of the rules in the view, so the view must get all rules of an
 // entry at once. Those of an entry that continues in the next batch stay in the inbox.
-std::vector<std::pair<Index, Event>> Pipeline::take_from_inbox(std::unique_lock<std::mutex>* lock) {
+Pipeline::Events Pipeline::take_from_inbox(std::unique_lock<std::mutex>* lock) {
   size_t awaited = 0;
   while (!stop_ && inbox_.size() != awaited && index_of_rule(inbox_.back().second) != 0) {
     awaited = inbox_.size();
@@ -220,7 +220,7 @@ std::vector<std::pair<Index, Event>> Pipeline::take_from_inbox(std::unique_lock<
     link_->await_pushes();
     lock->lock();
   }
-  std::vector<std::pair<Index, Event>> events;
+  Events events;
   events.swap(inbox_);
   auto split = events.end();
   while (split != events.begin() && index_of_rule(split[-1].second) > split[-1].first) --split;
@@ -229,29 +229,42 @@ std::vector<std::pair<Index, Event>> Pipeline::take_from_inbox(std::unique_lock<
   return events;
 }
 
-void Pipeline::pick() {
+void Pipeline::plan() {
   size_t left = 0;  // in the inbox
-  while (true) {
-    std::vector<std::pair<Index, Event>> events;
-    uint64_t retake;
-    {
-      std::unique_lock<std::mutex> lock(mutex_);
-      const int wait_ms = reasons_due_ ? options_.reasons_every_ms : options_.tick_ms;
-      inbox_filled_.wait_for(lock, std::chrono::milliseconds(wait_ms),
-                             [&] { return stop_ || dirty_ || inbox_.size() != left; });
-      events = take_from_inbox(&lock);
-      if (stop_) return;
-      left = inbox_.size();
-      retake = inbox_retake_;
-      dirty_ = false;
-    }
+  for (bool is_due = true;;) {
+    std::unique_lock<std::mutex> lock(mutex_);
+    const bool is_tick = !inbox_filled_.wait_until(
+        lock, next_tick_, [&] { return stop_ || dirty_ || is_woken_ || inbox_.size() != left; });
+    const Events events = take_from_inbox(&lock);
+    if (stop_) break;
+    left = inbox_.size();
+    const uint64_t retake = inbox_retake_;
+    is_due = std::exchange(dirty_, false) || is_due || !events.empty() || is_tick;
+    is_woken_ = false;
+    lock.unlock();
+
+    shared_.serve();
     if (!events.empty()) apply(retake, events);
-    if (!session_.deciding_epoch()) {
-      watch_the_active_one();
+    const auto began = std::chrono::steady_clock::now();
+    is_due = is_due || began >= next_tick_;
+    if (!hand_over()) {
+      next_tick_ = began + std::chrono::milliseconds(options_.tick_ms);
       continue;
     }
-    if (!round_requests_.put(RoundRequest{++rounds_picked_})) return;
+    if (!std::exchange(is_due, false)) continue;
+    const std::optional<uint64_t> epoch = session_.deciding_epoch();
+    if (epoch) {
+      run_pass(*epoch);
+    } else {
+      watch_the_active_one();
+    }
+    // While nothing happens, long passes take at most a tenth of the time.
+    const int64_t tick_ms = epoch && shared_.view.waiting() > 0
+                                ? std::min(options_.reasons_every_ms, options_.tick_ms)
+                                : options_.tick_ms;
+    next_tick_ = began + std::chrono::milliseconds(std::max(tick_ms, 10 * passed_ms(began)));
   }
+  shared_.disown();
 }
 
 // A standby has no other way to know that the active scheduler died: the controllers only know who
@@ -261,14 +274,8 @@ void Pipeline::watch_the_active_one() {
     overdue_job_ = 0;
     return;
   }
-  JobId job;
   const int64_t now = now_ms_();
-  {
-    std::lock_guard<std::mutex> lock(shared_.mutex);
-    shared_.view.set_now(now);
-    shared_.view.release_parked(now);
-    job = first_startable(shared_.view, now);
-  }
+  const JobId job = first_startable(&shared_.view, now);
   if (job != overdue_job_ || now < overdue_since_ms_) {
     overdue_job_ = job;
     overdue_since_ms_ = now;
@@ -281,48 +288,38 @@ void Pipeline::watch_the_active_one() {
   }
 }
 
-void Pipeline::allocate() {
-  while (true) {
-    const std::optional<RoundRequest> request =
-        round_requests_.get(std::chrono::milliseconds(options_.tick_ms));
-    if (!request) {
-      std::lock_guard<std::mutex> lock(mutex_);
-      if (stop_) return;
-      continue;
-    }
-    const std::optional<uint64_t> epoch = session_.deciding_epoch();
-    if (!epoch) continue;
-    Decision starts, evictions, reasons;
-    starts.epoch = evictions.epoch = reasons.epoch = *epoch;
-    const bool is_settled = decide(&starts, &evictions);
-    const bool has_starts = !starts.dispatches.empty();
-    if (has_starts && !decisions_.put(std::move(starts))) return;
-    if (!evictions.evictions.empty() && !decisions_.put(std::move(evictions))) return;
-    if (is_settled) explain(has_starts, &reasons);
-    if (!reasons.reasons.empty() && !decisions_.put(std::move(reasons))) return;
-  }
+// False: some decisions still wait for room.
+bool Pipeline::hand_over() {
+  while (!unsent_.empty() && decisions_.try_put(&unsent_.front())) unsent_.pop_front();
+  return unsent_.empty();
 }
 
-// False: another round follows at once.
-bool Pipeline::decide(Decision* starts, Decision* evictions) {
-  const std::lock_guard<std::mutex> lock(shared_.mutex);
-  const int64_t now = now_ms_();
+void Pipeline::run_pass(uint64_t epoch) {
+  // A pass that keeps starting jobs ends after this time, so that the events are taken in.
+  constexpr int64_t kLongestPassMs = 500;
   const auto began = std::chrono::steady_clock::now();
-  RoundResult result = run_round(&shared_.view, now, options_.round);
+  ++passes_;
+  Plan all;
+  for (Pass pass(&shared_.view, now_ms_(), options_.round); !pass.has_ended();) {
+    Plan step = pass.step();
+    if (!step.dispatches.empty()) unsent_.push_back({epoch, step.dispatches});
+    if (!step.evictions.empty()) unsent_.push_back({epoch, {}, step.evictions});
+    const bool must_stop =
+        !hand_over() || (step.has_decisions() && passed_ms(began) > kLongestPassMs);
+    all.append(std::move(step));
+    if (!must_stop || pass.has_ended()) continue;
+    pass.stop();
+    all.more = true;
+  }
+  const auto took = std::chrono::steady_clock::now() - began;
+  shared_.note_pass(took);
   longest_round_ms_ = std::max(longest_round_ms_.load(), passed_ms(began));
-  statistics_.add_round(result,
-                        (std::chrono::steady_clock::now() - began) / std::chrono::microseconds(1),
-                        shared_.view.waiting());
-  starts->dispatches = std::move(result.dispatches);
-  evictions->evictions = std::move(result.evictions);
-  reasons_due_ = shared_.view.waiting() > 0;
-  // While nothing happens, a long sweep proceeds only with the timer.
-  if (result.more || (result.is_unfinished && has_news_)) replan();
-  if (!result.is_unfinished) has_news_ = false;
-  return !result.more;
+  statistics_.add_round(all, took / std::chrono::microseconds(1), shared_.view.waiting());
+  if (all.more) return replan();
+  explain(epoch, !all.dispatches.empty());
 }
 
-void Pipeline::explain(bool has_starts, Decision* reasons) {
+void Pipeline::explain(uint64_t epoch, bool has_starts) {
   const int64_t now = now_ms_();
   const auto began = std::chrono::steady_clock::now();
   if (now < quiet_since_ms_) quiet_since_ms_ = now;  // the clock was set back
@@ -335,8 +332,9 @@ void Pipeline::explain(bool has_starts, Decision* reasons) {
   const int64_t since = last_reasons_ms_ == 0 ? INT64_MAX : monotonic_ms - last_reasons_ms_;
   if (since < options_.reasons_every_ms || (!quiet && since < 10 * options_.reasons_every_ms))
     return;
-  const std::lock_guard<std::mutex> lock(shared_.mutex);
-  reasons->reasons = collect_reasons(&shared_.view, now, options_.reasons, nullptr);
+  std::vector<PendReason> reasons = collect_reasons(&shared_.view, now, options_.reasons, nullptr);
+  if (!reasons.empty()) unsent_.push_back({epoch, {}, {}, std::move(reasons)});
+  hand_over();
   // With thousands of hosts they take long, and starts wait for them.
   constexpr int kRestFactor = 20;
   last_reasons_ms_ = monotonic_ms + kRestFactor * passed_ms(began);

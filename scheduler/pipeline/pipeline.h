@@ -1,23 +1,22 @@
-// The scheduler's pipeline: picker -> round requests (1) -> allocator -> decisions(5) -> publisher.
+// The scheduler's pipeline: events -> planner -> decisions(5) -> publisher.
 //
-//   picker     takes pushed events into the view and, when anything changed, asks for a round.
-//              Wakes by events, and slowly by itself.
-//   allocator  runs the policy over the view: what starts where becomes a decision of up to 256
-//              jobs; reasons go when all is quiet.
+//   planner    owns the view (shared_view.h). It takes in the events, and then runs a pass, each of
+//              whose steps becomes a decision of up to 256 jobs. Reasons go when all is quiet.
 //   publisher  publishes decisions in order (publisher.h). Runs on the thread that calls run().
 // Beside them the session (scheduler_session.h) keeps the view in step with the controllers, the
 // estimator (estimator.h) tells when waiting jobs may start, questions.h answers people,
 // license_program.h asks the site's licence server, ledger_reader.h reads the usage for fair share,
 // pool_driver.h starts and stops hosts, and notifier.h tells of jobs that have ended.
 //
-// During an outage the publisher retries one decision while at most five more wait and the
-// allocator and the picker hold one each; then all stall, and go on when the cluster is back:
-// nothing is dropped (A3.2).
+// During an outage the publisher retries one decision, five more wait, and the planner holds those
+// of one step. It then runs no pass until the cluster is back: nothing is dropped (A3.2).
 #ifndef XCE_SCHEDULER_PIPELINE_PIPELINE_H_
 #define XCE_SCHEDULER_PIPELINE_PIPELINE_H_
 
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -38,9 +37,10 @@
 #include "scheduler/pipeline/publisher.h"
 #include "scheduler/pipeline/questions.h"
 #include "scheduler/pipeline/scheduler_session.h"
+#include "scheduler/pipeline/shared_view.h"
 #include "scheduler/pipeline/statistics.h"
 #include "scheduler/policy/explain/reasons.h"
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/pass/pass.h"
 
 namespace xce::sched {
 
@@ -48,7 +48,6 @@ namespace xce::sched {
 inline constexpr int kCallDeadlineMs = 10'000;
 
 struct PipelineOptions {
-  size_t round_requests = 1;
   size_t decisions_capacity = 5;
   int tick_ms = 1000;          // a round at least this often, should an event have been missed
   int reasons_every_ms = 200;  // between commands of reasons
@@ -56,7 +55,7 @@ struct PipelineOptions {
       5000;  // a standby takes over when a job that could start has not been started for so long
   int64_t fair_share_half_life_ms = 0;  // 0: no fair share
   OrderSettings order;
-  RoundLimits round;
+  PassOptions round;
   ReasonLimits reasons;
   SessionOptions session;
   PublisherOptions publisher;
@@ -81,20 +80,23 @@ class Pipeline {
   int resumes() const { return session_.resumes(); }
   // One line of counters.
   std::string stats() const;
-  uint64_t rounds_picked() const { return rounds_picked_; }
+  uint64_t passes() const { return passes_; }
   size_t decisions_queued() const { return decisions_.size(); }
   const PublisherStats& publisher_stats() const { return publisher_.stats(); }
   SharedView* shared_view() { return &shared_; }
 
  private:
-  void pick();
-  std::vector<std::pair<Index, Event>> take_from_inbox(std::unique_lock<std::mutex>* lock);
-  void allocate();
-  bool decide(Decision* starts, Decision* evictions);
-  void explain(bool has_starts, Decision* reasons);
+  using Events = std::vector<std::pair<Index, Event>>;  // with their revisions
+
+  void plan();
+  Events take_from_inbox(std::unique_lock<std::mutex>* lock);
+  void run_pass(uint64_t epoch);
+  bool hand_over();
+  void explain(uint64_t epoch, bool has_starts);
+  void wake();
   void take(Index revision, Event event);
-  void apply(uint64_t retake, const std::vector<std::pair<Index, Event>>& events);
   void offer_settings(const Policy& policy);
+  void apply(uint64_t retake, const Events& events);
   void replan();
   std::string status();
   void watch_the_active_one();
@@ -106,7 +108,6 @@ class Pipeline {
   SharedView shared_;
   LedgerReader ledger_;
   SchedulerSession session_;
-  Fifo<RoundRequest> round_requests_;
   Fifo<Decision> decisions_;
   Publisher publisher_;
   Estimator estimator_;
@@ -116,21 +117,20 @@ class Pipeline {
   Notifier notifier_;
   PoolDriver pools_;
 
-  JobId overdue_job_ = 0;  // picker's: what the active scheduler should have started
-  int64_t overdue_since_ms_ = 0;
-  int64_t quiet_since_ms_ = 0;   // allocator's
-  int64_t last_reasons_ms_ = 0;  // allocator's
+  // The planner's.
+  std::deque<Decision> unsent_;  // for which `decisions_` has had no room
+  JobId overdue_job_ = 0;        // what the active scheduler should have started
+  int64_t overdue_since_ms_ = 0, quiet_since_ms_ = 0, last_reasons_ms_ = 0;
+  std::chrono::steady_clock::time_point next_tick_;
 
   std::mutex mutex_;  // of what follows
   std::condition_variable inbox_filled_;
-  std::vector<std::pair<Index, Event>> inbox_;  // with their revisions
+  Events inbox_;
   uint64_t inbox_retake_ = 0;                   // SharedView::retake, of all of them
-  bool dirty_ = false;
+  bool dirty_ = false, is_woken_ = false;
   bool stop_ = false;
-  std::atomic<uint64_t> rounds_picked_{0};
+  std::atomic<uint64_t> passes_{0};
   std::atomic<int64_t> longest_round_ms_{0};
-  std::atomic<bool> has_news_{true};      // since the last sweep
-  std::atomic<bool> reasons_due_{false};  // some were held back; look again soon
 };
 
 }  // namespace xce::sched

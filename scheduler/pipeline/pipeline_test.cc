@@ -209,7 +209,7 @@ TEST_F(PipelineTest, StopMidRetryIsBoundedHoweverManyAreQueued) {
 }
 
 // A3.2: with Q decisions queued when the publisher takes one that cannot be
-// published, 6 - Q more are queued behind it before the allocator stalls, with one more in its
+// published, 6 - Q more are queued behind it before the planner stalls, with one more in its
 // hand, so that 7 - Q jobs are decided on after the outage began; then everything stalls, and
 // nothing of it is lost.
 class Backpressure : public PipelineTest, public testing::WithParamInterface<size_t> {};
@@ -217,7 +217,7 @@ class Backpressure : public PipelineTest, public testing::WithParamInterface<siz
 TEST_P(Backpressure, IsBoundedByWhatWasQueuedAndLosesNothing) {
   const size_t queued = GetParam();
   options.round.max_dispatches = 1;
-  options.tick_ms = 2;  // even a picker that never rests is held up
+  options.tick_ms = 2;  // even a planner that never rests is held up
   options.reasons_every_ms = 1'000'000;
   port.add_host("h1", 100);
   port.set_gate(false);
@@ -233,18 +233,16 @@ TEST_P(Backpressure, IsBoundedByWhatWasQueuedAndLosesNothing) {
   const size_t decided = queued + 1;
   for (JobId id = decided + 1; id <= 50; ++id) port.submit(id);
   ASSERT_TRUE(until([&] { return pipeline->decisions_queued() == 5; }));
-  const uint64_t rounds = settled([&] { return pipeline->rounds_picked(); });
-  EXPECT_EQ(settled([&] { return pipeline->rounds_picked(); }), rounds);
-  {  // Of all that it has heard of: a picker that is held up hears no more.
-    std::lock_guard<std::mutex> lock(pipeline->shared_view()->mutex);
-    const View& view = pipeline->shared_view()->view;
+  const uint64_t rounds = settled([&] { return pipeline->passes(); });
+  EXPECT_EQ(settled([&] { return pipeline->passes(); }), rounds);
+  pipeline->shared_view()->call([&, &view = pipeline->shared_view()->view] {
     EXPECT_EQ(view.records() - view.waiting() - decided, 7 - queued);
-  }
+  });
   EXPECT_EQ(5 - (queued - 1), 6 - queued);  // that were queued
   port.always_fail(-E_XCE_NOT_READY);
   ASSERT_TRUE(until([&] { return port.calls().size() > 3; }));
   EXPECT_EQ(pipeline->decisions_queued(), 5u);
-  EXPECT_EQ(pipeline->rounds_picked(), rounds);
+  EXPECT_EQ(pipeline->passes(), rounds);
   port.always_fail(0);
   port.set_gate(true);
   ASSERT_TRUE(until([&] { return port.dispatched().size() == 50; }));
@@ -271,12 +269,14 @@ TEST_F(PipelineTest, AfterAnOutageItsViewIsThatOfTheControllers) {
   ASSERT_TRUE(until([&] { return port.dispatched().size() == 20; }));
   const View& view = pipeline->shared_view()->view;
   ASSERT_TRUE(until([&] {  // what the controllers pushed is taken in
-    std::lock_guard<std::mutex> lock(pipeline->shared_view()->mutex);
-    return view.records() == 0;
+    bool is_empty = false;
+    pipeline->shared_view()->call([&] { is_empty = view.records() == 0; });
+    return is_empty;
   }));
-  std::lock_guard<std::mutex> lock(pipeline->shared_view()->mutex);
-  EXPECT_EQ(view.hosts().hosts().at("h1").free.cpus, 20u);
-  EXPECT_TRUE(view.hosts().hosts().at("h1").holds.empty());
+  pipeline->shared_view()->call([&] {
+    EXPECT_EQ(view.hosts().hosts().at("h1").free.cpus, 20u);
+    EXPECT_TRUE(view.hosts().hosts().at("h1").holds.empty());
+  });
 }
 
 TEST_F(PipelineTest, ARefusedStartIsRolledBackAndPlannedAnew) {
@@ -328,15 +328,14 @@ TEST_F(PipelineTest, JoinsAgainWhileAPublishIsStuck) {
   EXPECT_EQ(port.calls().size(), 1u);
 }
 
-// Job 50 was heard of while all stages were stalled, and ended unseen.
+// Job 50 was heard of while the publisher was stalled, and ended unseen.
 TEST_F(PipelineTest, WhatWasHeardBeforeTheStateWasTakenAnewIsOver) {
   options.round.max_dispatches = 1;
   port.add_host("h1", 100);
   for (JobId id = 1; id <= 20; ++id) port.submit(id);
   port.set_gate(false);
   start();
-  // Seven decisions: under way, queued, and the allocator's. Then a request, and the picker's.
-  ASSERT_TRUE(until([&] { return pipeline->rounds_picked() == 9; }));
+  ASSERT_TRUE(until([&] { return pipeline->decisions_queued() == 5; }));
   Job job;
   job.id = 50;
   job.attempt = 1;
@@ -350,8 +349,8 @@ TEST_F(PipelineTest, WhatWasHeardBeforeTheStateWasTakenAnewIsOver) {
   port.submit(60);
   port.set_gate(true);
   ASSERT_TRUE(until([&] { return port.dispatched().size() == 21; }));
-  std::lock_guard<std::mutex> lock(pipeline->shared_view()->mutex);
-  EXPECT_EQ(pipeline->shared_view()->view.find(50), nullptr);
+  SharedView& shared = *pipeline->shared_view();
+  shared.call([&] { EXPECT_EQ(shared.view.find(50), nullptr); });
 }
 
 TEST_F(PipelineTest, AGapMakesItTakeTheStateAnew) {
@@ -663,8 +662,10 @@ TEST_F(PipelineTest, FairShareReadsTheLedgerAtTheStartAndAfterAReset) {
   page.rows = {{"lab", "ann", "default", {{"billing", 500}}}};
   port.put_ledger(page);
   const auto usage_of = [&](const std::string& user) {
-    std::lock_guard<std::mutex> lock(pipeline->shared_view()->mutex);
-    return pipeline->shared_view()->view.usage_of(user, page.now_ms);
+    SharedView& shared = *pipeline->shared_view();
+    double usage = 0;
+    shared.call([&] { usage = shared.view.usage_of(user, page.now_ms); });
+    return usage;
   };
   start();
   EXPECT_EQ(usage_of("ann"), 500);

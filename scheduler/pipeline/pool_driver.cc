@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/crash_point.h"
 #include "model/configuration/pool_rules.h"
-#include "scheduler/pipeline/read_outlook.h"
 #include "scheduler/policy/view/snapshot.h"
 
 namespace xce::sched {
@@ -27,7 +26,7 @@ constexpr int64_t kMinTurnRestMs = 5, kMinPlanRestMs = 50;
 }  // namespace
 
 PoolDriver::PoolDriver(client::Link* link, const SchedulerSession* session, SharedView* shared,
-                       const PoolOptions& options, const RoundLimits& round, Clock now_ms,
+                       const PoolOptions& options, const PassOptions& round, Clock now_ms,
                        LogFn log)
     : link_(link),
       session_(session),
@@ -99,19 +98,21 @@ void PoolDriver::collect_answers() {
 }
 
 std::vector<PoolRecord> PoolDriver::records() {
-  std::lock_guard<std::mutex> lock(shared_->mutex);
   std::vector<PoolRecord> pools;
-  std::map<std::string, size_t> places;
-  for (const Pool* const pool : shared_->view.rules().pools()) {
-    places[pool->name] = pools.size();
-    pools.push_back({with_defaults(*pool), {}});
-  }
-  for (const auto& [name, entry] : shared_->view.pool_hosts().all()) {
-    const Host& host = entry.host;
-    if (const auto place = places.find(host.instance_of_pool->pool); place != places.end())
+  shared_->call([&pools, &view = shared_->view] {
+    std::map<std::string, size_t> places;
+    for (const Pool* const pool : view.rules().pools()) {
+      places[pool->name] = pools.size();
+      pools.push_back({with_defaults(*pool), {}});
+    }
+    for (const auto& [name, entry] : view.pool_hosts().all()) {
+      const Host& host = entry.host;
+      const auto place = places.find(host.instance_of_pool->pool);
+      if (place == places.end()) continue;
       pools[place->second].members.push_back(
           {name, host.instance_of_pool, host.state < HostState::kUnreachable});
-  }
+    }
+  });
   return pools;
 }
 
@@ -141,37 +142,36 @@ bool PoolDriver::turn(uint64_t epoch) {
   return plan_due_ || keeper_.awaits_log(now_ms) || publish(epoch, plan(epoch));
 }
 
-// Releases the lock while it places the jobs, so that no start waits for that.
-HostDemand PoolDriver::demand(std::unique_lock<std::mutex>* lock) {
+// Places the jobs on a copy, so that no start waits for that.
+HostDemand PoolDriver::demand(uint64_t retake) {
   View& view = shared_->view;
-  if (!view.rules().has_pools()) return {};
   const int64_t time_ms = now_ms_();
-  view.set_now(time_ms);
-  view.release_parked(time_ms);
-  if (view.ready().size() == 0) return {};
   Snapshot snapshot = Snapshot::for_pools(plan_options_.max_jobs);
-  const uint64_t retake = shared_->retake;
-  read_in_slices(*shared_, lock, &snapshot);
-  if (retake != shared_->retake) return {};  // its names are those of another view
-  lock->unlock();
-  HostDemand found = find_demand(snapshot.build(time_ms).get(), time_ms, plan_options_);
-  lock->lock();
-  return found;
+  bool has_jobs = false;
+  shared_->read_in_slices([&] {
+    if (retake != shared_->retake || !view.rules().has_pools()) return has_jobs = false;
+    if (!has_jobs) view.release_parked(time_ms);
+    has_jobs = has_jobs || view.ready().size() != 0;
+    return has_jobs && snapshot.read(view);
+  });
+  if (!has_jobs) return {};
+  return find_demand(snapshot.build(time_ms).get(), time_ms, plan_options_);
 }
 
 std::vector<InstanceChange> PoolDriver::plan(uint64_t epoch) {
-  std::unique_lock<std::mutex> lock(shared_->mutex);
   const int64_t began_ms = monotonic_ms();
   const uint64_t retake = shared_->retake;
-  HostDemand found = demand(&lock);
+  HostDemand found = demand(retake);
   const int64_t ended_ms = monotonic_ms(), time_ms = now_ms_();
   next_plan_ms_ = ended_ms + std::max(kMinPlanRestMs, (ended_ms - began_ms) * kPlanRestFactor);
-  if (stop_ || retake != shared_->retake) return {};
-  std::vector<InstanceChange> planned =
-      plan_for_demand(&shared_->view, time_ms, plan_options_, std::move(found));
+  if (stop_) return {};
+  std::vector<InstanceChange> planned;
   std::map<std::string, Pool> pools;
-  for (const Pool* const pool : shared_->view.rules().pools())
-    pools[pool->name] = with_defaults(*pool);
+  shared_->update(retake, [&, &view = shared_->view] {
+    view.set_now(time_ms);
+    planned = plan_for_demand(&view, time_ms, plan_options_, std::move(found));
+    for (const Pool* const pool : view.rules().pools()) pools[pool->name] = with_defaults(*pool);
+  });
   // The time tells the keys apart after a restore, when epochs may repeat.
   const std::string unique = absl::StrCat(absl::Hex(time_ms), "-", absl::Hex(epoch));
   std::vector<InstanceChange> changes;

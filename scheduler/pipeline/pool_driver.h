@@ -1,6 +1,6 @@
 // Runs the pools in the active scheduler: plans, writes the intents, calls the providers and writes
-// what they answered. It has one thread of its own, and one for each call. The view is never locked
-// during a call or while jobs are placed, so neither a broken provider nor a plan delays a start.
+// what they answered. It has one thread of its own, and one for each call. It places the jobs on a copy
+// of the view, so neither a broken provider nor a plan delays a start.
 #ifndef XCE_SCHEDULER_PIPELINE_POOL_DRIVER_H_
 #define XCE_SCHEDULER_PIPELINE_POOL_DRIVER_H_
 
@@ -17,9 +17,9 @@
 
 #include "common/base/log.h"
 #include "libxce/client/link.h"
-#include "scheduler/pipeline/decision.h"
 #include "scheduler/pipeline/provider.h"
 #include "scheduler/pipeline/scheduler_session.h"
+#include "scheduler/pipeline/shared_view.h"
 #include "scheduler/pools/keeper.h"
 #include "scheduler/pools/planner.h"
 
@@ -35,7 +35,7 @@ class PoolDriver {
 
   // All must outlive it.
   PoolDriver(client::Link* link, const SchedulerSession* session, SharedView* shared,
-             const PoolOptions& options, const RoundLimits& round, Clock now_ms, LogFn log);
+             const PoolOptions& options, const PassOptions& round, Clock now_ms, LogFn log);
 
   // Works until stop(), and then waits for the calls. Call it on one thread.
   void run();
@@ -54,7 +54,7 @@ class PoolDriver {
   bool turn(uint64_t epoch);
   std::vector<PoolRecord> records();
   void launch(ProviderCall call);
-  HostDemand demand(std::unique_lock<std::mutex>* lock);
+  HostDemand demand(uint64_t retake);
   std::vector<InstanceChange> plan(uint64_t epoch);
   bool publish(uint64_t epoch, const std::vector<InstanceChange>& changes);
 

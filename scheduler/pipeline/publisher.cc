@@ -95,38 +95,35 @@ void Publisher::run() {
 // An array's indices never change, so they are valid in any retake.
 void Publisher::ask_for_indices() {
   std::vector<JobId> arrays;
-  {
-    std::lock_guard<std::mutex> lock(shared_->mutex);
-    arrays = shared_->view.tracker().take_unasked_indices();
-  }
+  shared_->call([&] { arrays = shared_->view.tracker().take_unasked_indices(); });
   bool failed = false;
   for (const JobId id : arrays) {
     std::optional<ArrayIndices> indices =
         failed || stopped() ? std::nullopt : read_array_indices(link_, id, log_);
     failed = !indices;
-    std::lock_guard<std::mutex> lock(shared_->mutex);
-    if (failed)
-      shared_->view.tracker().ask_for_indices(id);
-    else
-      shared_->view.tracker().put_indices(id, *std::move(indices));
+    shared_->call([&] {
+      if (failed)
+        shared_->view.tracker().ask_for_indices(id);
+      else
+        shared_->view.tracker().put_indices(id, *std::move(indices));
+    });
   }
   if (!arrays.empty() && !failed) replan_();
 }
 
 void Publisher::ask_for_dependencies() {
+  if (!shared_->has_questions.exchange(false)) return;
   ask_for_indices();
   std::vector<JobId> ids;
-  {
-    std::lock_guard<std::mutex> lock(shared_->mutex);
+  shared_->call([&] {
     ids = shared_->view.tracker().take_unasked();
     asked_in_ = shared_->retake;
-  }
+  });
   for (size_t at = 0; at < ids.size() && !stopped(); at += kIdsPerQuery) {
     const std::vector<JobId> some(ids.begin() + at,
                                   ids.begin() + std::min(at + kIdsPerQuery, ids.size()));
     if (ask_for(some) >= 0) continue;
-    std::lock_guard<std::mutex> lock(shared_->mutex);
-    shared_->view.tracker().ask_again({ids.begin() + at, ids.end()});
+    shared_->call([&] { shared_->view.tracker().ask_again({ids.begin() + at, ids.end()}); });
     return;
   }
   if (!ids.empty()) replan_();
@@ -248,8 +245,9 @@ void Publisher::succeeded(const Decision& decision, const std::vector<int>& item
     const Eviction& eviction = decision.evictions[i];
     if (i < item_status.size() && item_status[i] != 0) {
       is_any_spared = true;
-      std::lock_guard<std::mutex> lock(shared_->mutex);
-      shared_->view.undo_eviction(eviction.job, eviction.attempt);
+      shared_->post([&view = shared_->view, eviction] {
+        view.undo_eviction(eviction.job, eviction.attempt);
+      });
       continue;
     }
     ++stats_.evicted;
@@ -303,26 +301,27 @@ void Publisher::drop(const Decision& decision, const char* why) {
        absl::StrCat("discarding a scheduling decision (", decision.dispatches.size(),
                     " job starts, ", decision.reasons.size(), " pending reasons): ", why));
   undo_evictions_and_reasons(decision);
-  std::lock_guard<std::mutex> lock(shared_->mutex);
-  for (const Dispatch& dispatch : decision.dispatches)
-    shared_->view.roll_back(dispatch.job, dispatch.attempt, 0);
+  shared_->post([&view = shared_->view, starts = decision.dispatches] {
+    for (const Dispatch& dispatch : starts) view.roll_back(dispatch.job, dispatch.attempt, 0);
+  });
 }
 
 void Publisher::undo_evictions_and_reasons(const Decision& decision) {
-  std::lock_guard<std::mutex> lock(shared_->mutex);
-  for (const Eviction& eviction : decision.evictions)
-    shared_->view.undo_eviction(eviction.job, eviction.attempt);
-  for (const PendReason& reason : decision.reasons) shared_->view.forget_reason(reason.job);
+  shared_->post([&view = shared_->view, decision] {
+    for (const Eviction& each : decision.evictions) view.undo_eviction(each.job, each.attempt);
+    for (const PendReason& reason : decision.reasons) view.forget_reason(reason.job);
+  });
 }
 
 void Publisher::roll_back(const Dispatch& dispatch) {
-  std::lock_guard<std::mutex> lock(shared_->mutex);
-  const JobRecord* job = shared_->view.find(dispatch.job);
-  if (job == nullptr) return;
-  const int delay_ms = doubled(options_.refused_ms, static_cast<int>(job->refusals), 10'000);
-  // A decision from before a failover is no reason for the job to lose its turn.
-  const bool is_early = needs_awaited_host(shared_->view, dispatch);
-  shared_->view.roll_back(dispatch.job, dispatch.attempt, is_early ? 0 : now_ms_() + delay_ms);
+  shared_->post([this, &view = shared_->view, dispatch] {
+    const JobRecord* const job = view.find(dispatch.job);
+    if (job == nullptr) return;
+    const int delay_ms = doubled(options_.refused_ms, static_cast<int>(job->refusals), 10'000);
+    // A decision from before a failover is no reason for the job to lose its turn.
+    const bool is_early = needs_awaited_host(view, dispatch);
+    view.roll_back(dispatch.job, dispatch.attempt, is_early ? 0 : now_ms_() + delay_ms);
+  });
 }
 
 }  // namespace xce::sched

@@ -20,6 +20,7 @@
 #include "scheduler/pipeline/decision.h"
 #include "scheduler/pipeline/fifo.h"
 #include "scheduler/pipeline/scheduler_session.h"
+#include "scheduler/pipeline/shared_view.h"
 
 namespace xce::sched {
 

@@ -17,7 +17,7 @@
 #include "model/configuration/records.h"
 #include "model/json/json.h"
 #include "scheduler/pipeline/job_questions.h"
-#include "scheduler/policy/round/order.h"
+#include "scheduler/policy/order/order.h"
 
 namespace xce::sched {
 namespace {
@@ -153,12 +153,13 @@ void Questions::answer(const SchedAdmin& question, OutputChunk* reply) {
 std::string Questions::plan(const Viewer& viewer) {
   std::vector<PlannedStart> starts = plan_->starts();
   if (viewer.hides_jobs) {
-    const std::lock_guard<std::mutex> lock(shared_->mutex);
-    const auto is_hidden = [&](const PlannedStart& start) {
-      const JobRecord* const job = shared_->view.find(start.job);
-      return job == nullptr || !sees_job(shared_->view, viewer, job->key);
-    };
-    starts.erase(std::remove_if(starts.begin(), starts.end(), is_hidden), starts.end());
+    shared_->call([&] {
+      const auto is_hidden = [&](const PlannedStart& start) {
+        const JobRecord* const job = shared_->view.find(start.job);
+        return job == nullptr || !sees_job(shared_->view, viewer, job->key);
+      };
+      starts.erase(std::remove_if(starts.begin(), starts.end(), is_hidden), starts.end());
+    });
   }
   return plan_json(starts);
 }
@@ -168,8 +169,7 @@ std::string Questions::priorities(const Viewer& viewer) {
   Json jobs = Json::array();
   bool more;
   PriorityWeights weights;
-  {
-    std::lock_guard<std::mutex> lock(shared_->mutex);
+  shared_->call([&] {
     const View& view = shared_->view;
     weights = view.order().weights;
     const size_t most = weights.any() ? kMostRows / 2 : kMostRows;  // the rows are longer
@@ -199,7 +199,7 @@ std::string Questions::priorities(const Viewer& viewer) {
       jobs.back()["weighted_priority"] = -line[i].standing.negated_priority;
       jobs.back()["factors"] = by_factor(rounded(part.age), rounded(part.size), rounded(part.fair_share), rounded(part.qos), rounded(part.queue));
     }
-  }
+  });
   Json answer{{"jobs", std::move(jobs)}, {"more", more}};
   if (weights.any())
     answer["weights"] = by_factor(weights.age, weights.size, weights.fair_share, weights.qos, weights.queue);
@@ -210,13 +210,12 @@ std::string Questions::shares(const Viewer& viewer, const std::string& after) {
   const int64_t now_ms = now_ms_();
   std::vector<ShareRow> rows;
   std::map<std::pair<std::string, std::string>, double> fair;  // by user and account
-  {
-    std::lock_guard<std::mutex> lock(shared_->mutex);
+  shared_->call([&] {
     const View& view = shared_->view;
     rows = share_rows(view, now_ms);
     for (const auto& [who, share] : fair_shares(view, now_ms))
       fair[{view.name(who.user), view.name(who.account)}] = share;
-  }
+  });
   const auto is_hidden = [&viewer](const ShareRow& row) {
     const bool is_root = row.account.empty() && row.user.empty();
     return !is_root && !authz::sees_usage(viewer, row.account, row.user);

@@ -1,6 +1,6 @@
 // Answers what people ask the active scheduler; docs/reference/c-api.md lists the questions.
 //
-// One thread of its own, which rests after each answer: they cost time and the view's lock, and
+// One thread of its own, which rests after each answer: they delay passes, and
 // anybody may ask. Users take turns, so one user's questions delay another's by one answer.
 #ifndef XCE_SCHEDULER_PIPELINE_QUESTIONS_H_
 #define XCE_SCHEDULER_PIPELINE_QUESTIONS_H_
@@ -13,10 +13,10 @@
 #include <string>
 
 #include "libxce/client/link.h"
-#include "model/types/push.h"
 #include "model/json/json.h"
-#include "scheduler/pipeline/decision.h"
+#include "model/types/push.h"
 #include "scheduler/pipeline/latest_plan.h"
+#include "scheduler/pipeline/shared_view.h"
 #include "scheduler/pipeline/statistics.h"
 #include "scheduler/policy/explain/estimate.h"
 

@@ -1,38 +1,23 @@
-// Copies what estimates and plans for pools need from the shared view, and lets rounds run between
-// the slices.
+// Copies what estimates need from the shared view. Any thread but its owner.
 #ifndef XCE_SCHEDULER_PIPELINE_READ_OUTLOOK_H_
 #define XCE_SCHEDULER_PIPELINE_READ_OUTLOOK_H_
 
-#include <chrono>
-#include <cstdint>
-#include <mutex>
-#include <thread>
+#include <optional>
+#include <utility>
 
-#include "scheduler/pipeline/decision.h"
+#include "scheduler/pipeline/shared_view.h"
 #include "scheduler/policy/explain/outlook.h"
 
 namespace xce::sched {
 
-// Calls reader->read(view) until that returns false. `lock` holds the view's mutex.
-template <typename Reader>
-void read_in_slices(const SharedView& shared, std::unique_lock<std::mutex>* lock, Reader* reader) {
-  constexpr auto kSlice = std::chrono::milliseconds(2);
-  constexpr auto kPause = std::chrono::microseconds(200);  // the mutex is not fair
-  for (auto locked = std::chrono::steady_clock::now(); reader->read(shared.view);) {
-    if (std::chrono::steady_clock::now() - locked < kSlice) continue;
-    lock->unlock();
-    std::this_thread::sleep_for(kPause);
-    lock->lock();
-    locked = std::chrono::steady_clock::now();
-  }
-}
-
 inline Outlook read_outlook(SharedView* shared, int64_t now_ms, const EstimateLimits& limits,
                             JobId also = 0) {
-  std::unique_lock<std::mutex> lock(shared->mutex);
-  Outlook outlook(shared->view, now_ms, limits, also);
-  read_in_slices(*shared, &lock, &outlook);
-  return outlook;
+  std::optional<Outlook> outlook;
+  shared->read_in_slices([&] {
+    if (!outlook) outlook.emplace(shared->view, now_ms, limits, also);
+    return outlook->read(shared->view);
+  });
+  return *std::move(outlook);
 }
 
 }  // namespace xce::sched

@@ -127,8 +127,7 @@ void SchedulerSession::forget_cluster() {
     cursor_.pause();
   }
   past_taken_ = false;
-  Lock lock(shared_->mutex);
-  shared_->discard();
+  shared_->call([&] { shared_->discard(); });
 }
 
 int SchedulerSession::hello(bool* joined) {
@@ -169,8 +168,7 @@ int SchedulerSession::join(Index* revision) {
   if (rc >= 0 && (answer.revision < position || answer.epoch < known_epoch))
     forget_cluster();  // it has another log
   if (rc >= 0) {
-    Lock lock(shared_->mutex);
-    shared_->view.set_primary_term(answer.term);
+    shared_->call([&] { shared_->view.set_primary_term(answer.term); });
   }
   Lock lock(mutex_);
   if (rc < 0) {
@@ -256,11 +254,10 @@ int SchedulerSession::load_state() {
     cursor_.begin_load(cluster_id_);
     epoch = epoch_;
   }
-  {
-    Lock lock(shared_->mutex);
+  shared_->call([&] {
     ++shared_->retake;
     shared_->view.begin_retake();
-  }
+  });
   std::vector<Host> hosts;
   std::vector<Queue> queues;
   std::vector<Reservation> reservations;
@@ -271,13 +268,12 @@ int SchedulerSession::load_state() {
   if (rc >= 0) rc = link_->policies(&policies);
   if (rc < 0) return rc;
   for (const Policy& policy : policies) handlers_.loaded(policy);
-  {
-    Lock lock(shared_->mutex);
+  shared_->call([&] {
     for (const Host& host : hosts) shared_->view.put_host(host);
     for (const Queue& queue : queues) shared_->view.put_queue(queue);
     for (const Reservation& each : reservations) shared_->view.put_reservation(each);
     for (const Policy& policy : policies) shared_->view.put_policy(policy);
-  }
+  });
   JobFilter alive;
   alive.states = kAliveStates;
   alive.limit = options_.page_rows;
@@ -288,20 +284,20 @@ int SchedulerSession::load_state() {
     if (rc < 0) return rc;
     rows += page.size();
     for (Job& job : page) begin_by_calendar(&job);
-    Lock lock(shared_->mutex);
-    for (const Job& job : page) shared_->view.put_job(job);
+    shared_->call([&] {
+      for (const Job& job : page) shared_->view.put_job(job);
+    });
   }
   // A job that ended between the two lists is in neither, so read what it cost.
   const bool budgets = std::any_of(policies.begin(), policies.end(),
                                    [](const Policy& one) { return !budgets_of(one).empty(); });
   policies.clear();
   if (budgets && (rc = link_->policies(&policies)) < 0) return rc;
-  {
-    Lock lock(shared_->mutex);
+  shared_->call([&] {
     for (const Policy& policy : policies) shared_->view.put_policy(policy);
     shared_->view.end_retake();
     shared_->reach_epoch(epoch);
-  }
+  });
   {
     Lock lock(mutex_);
     cursor_.end_load();
@@ -330,9 +326,10 @@ void SchedulerSession::take_past() {
     filter.after_id = page.next_after_id;
     if (filter.after_id == 0) break;
   }
-  Lock lock(shared_->mutex);
-  // Averages move with the newest: these come last.
-  for (auto job = past.rbegin(); job != past.rend(); ++job) shared_->view.put_past(*job);
+  shared_->call([&] {
+    // Averages move with the newest: these come last.
+    for (auto job = past.rbegin(); job != past.rend(); ++job) shared_->view.put_past(*job);
+  });
 }
 
 void SchedulerSession::in_step(Index) {

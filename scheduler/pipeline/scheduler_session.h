@@ -18,8 +18,8 @@
 #include "libxce/client/link.h"
 #include "libxce/client/reflector.h"
 #include "scheduler/pipeline/clock_watch.h"
-#include "scheduler/pipeline/decision.h"
 #include "scheduler/pipeline/event_cursor.h"
+#include "scheduler/pipeline/shared_view.h"
 
 namespace xce::sched {
 

@@ -17,7 +17,7 @@ void Statistics::add_job(const Job& job) {
   (job.state == JobState::kKilled ? killed_ : failed ? failed_ : completed_) += job.tasks;
 }
 
-void Statistics::add_round(const RoundResult& round, int64_t took_us, size_t waiting) {
+void Statistics::add_round(const Plan& round, int64_t took_us, size_t waiting) {
   const std::lock_guard<std::mutex> lock(mutex_);
   ++rounds_;
   started_ += round.dispatches.size();

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "model/types/job.h"
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/pass/pass.h"
 
 namespace xce::sched {
 
@@ -19,7 +19,7 @@ class Statistics {
   // Counts an event. Changes that the scheduler learns of by a resync are not counted.
   void add_job(const Job& job);
   // waiting: the records of pending jobs after the round.
-  void add_round(const RoundResult& round, int64_t took_us, size_t waiting);
+  void add_round(const Plan& round, int64_t took_us, size_t waiting);
   std::string json() const;
 
  private:

@@ -91,8 +91,13 @@ class Storm : public testing::TestWithParam<uint64_t> {
   // The first thing in which the two differ, in words; "" when they agree.
   std::string difference() {
     const std::map<JobId, Job> known = port_.all_jobs();
-    std::lock_guard<std::mutex> lock(pipeline_->shared_view()->mutex);
-    const View& view = pipeline_->shared_view()->view;
+    std::string found;
+    SharedView& shared = *pipeline_->shared_view();
+    shared.call([&] { found = difference_of(shared.view, known); });
+    return found;
+  }
+
+  static std::string difference_of(const View& view, const std::map<JobId, Job>& known) {
     std::map<std::string, uint32_t> free;
     for (const auto& [name, host] : view.hosts().hosts()) free[name] = kCpus;
     size_t alive = 0, in_view = 0;
@@ -121,8 +126,10 @@ class Storm : public testing::TestWithParam<uint64_t> {
   }
 
   size_t waiting() {
-    std::lock_guard<std::mutex> lock(pipeline_->shared_view()->mutex);
-    return pipeline_->shared_view()->view.waiting();
+    size_t count = 0;
+    SharedView& shared = *pipeline_->shared_view();
+    shared.call([&] { count = shared.view.waiting(); });
+    return count;
   }
 
   bool agree() {

@@ -1,9 +1,9 @@
-// What a round, its reasons and the estimates cost with many jobs and hosts, in easy and in
+// What a pass, its reasons and the estimates cost with many jobs and hosts, in easy and in
 // hard workloads. By hand:
 //   bazel run --config=release //scheduler/policy:policy_bench -- [jobs] [hosts] [--racks]
 //       [workload...]
 // --racks puts the hosts into racks of 18, which the workloads with GPUs always have.
-// The view is locked during the rounds, the reasons and the slices, but not during "the rest".
+// Events wait during the passes, the reasons and the slices, but not during "the rest".
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
@@ -197,7 +197,7 @@ void put_pool(const Workload& workload, Story* s) {
   s->put(policy);
 }
 
-void time_pool_plan(const RoundLimits& limits, Story* s) {
+void time_pool_plan(const PassOptions& limits, Story* s) {
   Times locked, rest;
   const PlanOptions options{limits};
   Snapshot snapshot = Snapshot::for_pools(options.max_jobs);
@@ -205,7 +205,7 @@ void time_pool_plan(const RoundLimits& limits, Story* s) {
   HostDemand demand;
   rest.take([&] { demand = find_demand(snapshot.build(s->now_ms).get(), s->now_ms, options); });
   locked.take([&] { plan_for_demand(&s->view, s->now_ms, options, std::move(demand)); });
-  locked.print("the pool: a slice with the view locked");
+  locked.print("the pool: a slice of the view");
   rest.print("the pool: the rest");
 }
 
@@ -219,7 +219,7 @@ void run(const Workload& workload, int jobs, int hosts, bool racks) {
     s.view.set_order(order);
   }
   if (workload.pool) put_pool(workload, &s);
-  RoundLimits limits;
+  PassOptions limits;
   limits.backfill = workload.backfill;
   put_hosts(workload, hosts, racks, &s);
   for (int i = 0; i < (workload.accounts ? 5000 : 0); ++i) {
@@ -240,20 +240,18 @@ void run(const Workload& workload, int jobs, int hosts, bool racks) {
   Times hear, fill, idle, one_ends, reasons, outlook, rest;
   size_t started = 0;
   const auto fill_hosts = [&] {
-    // Every other round is not timed and has no bounds, so that the hosts fill up in few rounds.
-    RoundLimits large = limits;
-    large.max_dispatches = hosts / 4 + 1;
-    large.max_tries = large.max_looks = large.max_promise_looks = large.max_offers = SIZE_MAX;
-    bool is_unfinished = false;
-    for (size_t n = 1, round = 0; n > 0 || is_unfinished; started += n) {
-      RoundResult result;
-      if (round++ % 2 == 0)
-        fill.take([&] { result = run_round(&s.view, s.now_ms, limits); });
-      else
-        result = run_round(&s.view, s.now_ms, large);
-      n = result.dispatches.size();
-      is_unfinished = result.is_unfinished;
-      for (const Dispatch& dispatch : result.dispatches) s.accept(dispatch);
+    for (bool goes_on = true; goes_on;) {
+      Plan plan;
+      std::optional<Pass> pass;
+      do {
+        fill.take([&] {
+          if (!pass) pass.emplace(&s.view, s.now_ms, limits);
+          plan.append(pass->step());
+        });
+      } while (!pass->has_ended());
+      for (const Dispatch& dispatch : plan.dispatches) s.accept(dispatch);
+      started += plan.dispatches.size();
+      goes_on = !plan.dispatches.empty() || plan.more;
     }
   };
   // The first ones fill the hosts from a queue that gives way; the others come after them.
@@ -267,7 +265,7 @@ void run(const Workload& workload, int jobs, int hosts, bool racks) {
   hear.take([&] { s.tell(); });
   fill_hosts();
   printf("  %zu started, %zu wait\n", started, s.view.waiting());
-  for (int i = 0; i < 5; ++i) idle.take([&] { run_round(&s.view, s.now_ms, limits); });
+  for (int i = 0; i < 5; ++i) idle.take([&] { run_pass(&s.view, s.now_ms, limits); });
   JobId ends = 1;
   for (int i = 0; i < 20; ++i) {
     while (s.jobs.count(ends) == 0 || s.jobs[ends].state != JobState::kRunning) ++ends;
@@ -286,11 +284,11 @@ void run(const Workload& workload, int jobs, int hosts, bool racks) {
   outlook.take([&] { copy.emplace(s.view, s.now_ms, EstimateLimits{limits}); });
   for (bool more = true; more;) outlook.take([&] { more = copy->read(s.view); });
   rest.take([&] { estimates = estimate_starts(*std::move(copy), {limits}).size(); });
-  fill.print("a round that starts jobs");
-  idle.print("a round in which nothing starts");
-  one_ends.print("one job ends, and a round");
+  fill.print("a step that starts jobs");
+  idle.print("a pass in which nothing starts");
+  one_ends.print("one job ends, and a pass");
   reasons.print("a pass over the reasons");
-  outlook.print("estimates: a slice with the view locked");
+  outlook.print("estimates: a slice of the view");
   rest.print("estimates: the rest");
   if (workload.pool) time_pool_plan(limits, &s);
   hear.print("the view hears of all jobs");

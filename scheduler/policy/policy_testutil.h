@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "scheduler/policy/explain/reasons.h"
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/pass/pass.h"
+#include "scheduler/policy/pass/trial.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {
@@ -126,9 +127,9 @@ class Story {
   }
 
   // The ids that start now, in order. The controller accepts them, and they run.
-  std::vector<JobId> round(const RoundLimits& limits = {}) {
+  std::vector<JobId> round(const PassOptions& limits = {}) {
     std::vector<JobId> started;
-    for (const Dispatch& dispatch : run_round(&view, now_ms, limits).dispatches) {
+    for (const Dispatch& dispatch : run_pass(&view, now_ms, limits).dispatches) {
       started.push_back(dispatch.job);
       accept(dispatch);
     }

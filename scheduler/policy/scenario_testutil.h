@@ -64,11 +64,10 @@ class Scenario : public testing::Test {
   void settle() {
     for (const JobId id : std::exchange(untold_, {})) s.tell(id);
     for (bool goes_on = true; goes_on;) {
-      const RoundResult round = run_round(&s.view, s.now_ms, limits);
+      const Plan round = run_pass(&s.view, s.now_ms, limits);
       for (const Dispatch& dispatch : round.dispatches) s.accept(dispatch);
       for (const Eviction& eviction : round.evictions) victims.push_back(eviction.job);
-      goes_on = round.more || round.is_unfinished || !round.dispatches.empty() ||
-                !round.evictions.empty();
+      goes_on = round.more || round.has_decisions();
     }
   }
   // Settles, and requeues victims until there are no more.
@@ -93,7 +92,7 @@ class Scenario : public testing::Test {
   }
 
   Story s;
-  RoundLimits limits;
+  PassOptions limits;
   std::vector<JobId> victims;
 
  private:

@@ -1,14 +1,12 @@
 #include "scheduler/pools/demand.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
-#include "model/configuration/pool_rules.h"
-#include "model/configuration/pool_spending.h"
+#include "scheduler/policy/claims/schedule.h"
+#include "scheduler/policy/limits/idle_cluster.h"
+#include "scheduler/policy/order/class_walk.h"
 #include "scheduler/policy/placement/cheapest.h"
-#include "scheduler/policy/round/idle_cluster.h"
-#include "scheduler/policy/round/schedule.h"
 #include "scheduler/pools/starting_order.h"
 #include "scheduler/pools/trial.h"
 #include "scheduler/pools/unused_hosts.h"
@@ -17,14 +15,6 @@ namespace xce::sched {
 namespace {
 
 constexpr int64_t kLongestHostWaitMs = 3'600'000;
-
-bool is_name_taken(const View& view, const std::string& name) {
-  const auto slot = view.hosts().hosts().find(name);
-  return view.pool_hosts().find(name) != nullptr ||
-         (slot != view.hosts().hosts().end() && (slot->second.joined || !slot->second.idle()));
-}
-
-bool needs_several_hosts(const ClassKey& key) { return key.nodes > 1 || key.shape() != nullptr; }
 
 class DemandFinder {
  public:
@@ -49,14 +39,6 @@ class DemandFinder {
     for (size_t pool = 0; pool < rooms_.size(); ++pool) try_pool(pool);
     for (const Dispatch& dispatch : trial_.placed()) {
       for (const Alloc& alloc : dispatch.allocs) claim(dispatch.job, alloc.host, awaited);
-      if (dispatch.allocs.size() == 1 || awaited->count(dispatch.job) == 0) continue;
-      Booking& booking = demand_.bookings[dispatch.job];
-      const JobRecord& job = *view_.find(dispatch.job);
-      booking.queue = job.key.queue;
-      for (size_t i = 0; job.key.racks.exclusive && i < job.footprint().size(); ++i)
-        booking.vacated.push_back(job.footprint()[i].host);
-      for (const Alloc& alloc : dispatch.allocs)
-        booking.hosts.emplace_back(alloc.host, job.key.tasks_of(alloc));
     }
     demand_.complete = !trial_.is_full();
     for (const NewHost& host : demand_.new_hosts)
@@ -67,18 +49,6 @@ class DemandFinder {
   }
 
  private:
-  // A new host's fault may pass, or be that of an image with which all further hosts would start.
-  bool is_getting_ready(const Host& host) const {
-    const Instance& instance = host.instance_of_pool;
-    if (host.drained) return false;
-    if (!instance.running() || host.state != HostState::kDrained || host.attrs.fault.empty())
-      return instance.starting();
-    return std::any_of(rooms_.begin(), rooms_.end(), [&](const PoolRoom& room) {
-      return room.pool.name == instance.pool &&
-             std::abs(now_ms_ - instance.requested_ms) < int64_t{room.pool.join_timeout_s} * 1000;
-    });
-  }
-
   // They are added in stages, as when they were chosen. Otherwise a job could move to a later job's
   // host, and that job would get another one.
   void use_starting_hosts() {
@@ -90,21 +60,9 @@ class DemandFinder {
     }
   }
 
-  // A worker may report its rack only when it joins. Until then, a host that is starting for a job
-  // is taken to be beside those that have joined for that job.
   std::vector<StartingHost> starting_hosts() const {
     std::vector<StartingHost> hosts;
-    std::map<JobId, std::string> locations;
-    for (const auto& [name, entry] : view_.pool_hosts().all()) {
-      const Instance& instance = entry.host.instance_of_pool;
-      if (instance.for_job != 0 && instance.running())
-        locations.try_emplace(instance.for_job, entry.host.location);
-    }
-    for (const auto& [name, entry] : view_.pool_hosts().all()) {
-      if (!is_getting_ready(entry.host)) continue;
-      Host host = entry.host;
-      const auto location = locations.find(host.instance_of_pool->for_job);
-      if (host.location.empty() && location != locations.end()) host.location = location->second;
+    for (Host& host : booting_hosts(view_)) {
       const auto room = std::find_if(rooms_.begin(), rooms_.end(), [&host](const PoolRoom& each) {
         return each.pool.name == host.instance_of_pool->pool;
       });
@@ -183,13 +141,13 @@ class DemandFinder {
     if (weighs_prices_) view_.set_price_rank(name, static_cast<uint32_t>(pool) + 1);
   }
 
-  // If the pools have no room for all offered hosts that the placements from `first` on use, places
+  // If the pools have no room for all offered hosts that the placements since the mark use, places
   // the jobs again on the first ones.
-  void keep_within_room(size_t first) {
+  void keep_within_room(const Trial::Mark& mark) {
     std::vector<size_t> left = left_;
     std::vector<std::string> used;
     std::set<std::string> seen;
-    for (size_t i = first; i < trial_.placed().size(); ++i) {
+    for (size_t i = mark.starts; i < trial_.placed().size(); ++i) {
       for (const Alloc& alloc : trial_.placed()[i].allocs) {
         const auto offered = offered_.find(alloc.host);
         if (offered == offered_.end() || !seen.insert(alloc.host).second) continue;
@@ -199,19 +157,19 @@ class DemandFinder {
       }
     }
     if (used.size() == seen.size()) return;
-    trial_.undo_to(first);
+    trial_.undo_to(mark);
     for (const auto& [name, pool] : offered_) trial_.forget(name);
     for (const std::string& name : used) imagine(offered_.at(name), name);
     trial_.run();
   }
 
-  // Runs rounds with the offered hosts, chooses those that got a job, and withdraws the others.
+  // Runs passes with the offered hosts, chooses those that got a job, and withdraws the others.
   void place() {
-    const size_t first = trial_.placed().size();
+    const Trial::Mark mark = trial_.mark();
     trial_.run();
-    keep_within_room(first);
+    keep_within_room(mark);
     const std::vector<Dispatch>& placed = trial_.placed();
-    for (size_t i = first; i < placed.size(); ++i)
+    for (size_t i = mark.starts; i < placed.size(); ++i)
       for (const Alloc& alloc : placed[i].allocs)
         choose(alloc, placed[i].job, view_.find(placed[i].job)->key,
                /*is_wide=*/placed[i].allocs.size() > 1);
@@ -243,13 +201,10 @@ class DemandFinder {
   }
 
   // The hosts that the job would get if no other job ran, with as few new ones as possible.
-  std::vector<Share> hosts_if_idle(const ClassKey& key,
-                                   const std::set<std::string>* among = nullptr,
-                                   bool has_reservations = true) const {
+  std::vector<Share> hosts_if_idle(const ClassKey& key) const {
     if (trial_.is_cancelled() || is_held_back(key)) return {};
     IdleCluster idle;
     idle.gives_fewest_hosts = false;
-    idle.has_reservations = has_reservations;
     idle.cost_of = [this](const HostSlot& host) -> int64_t {
       const auto offered = offered_.find(host.name);
       if (offered != offered_.end()) return 2 + static_cast<int64_t>(offered->second);
@@ -258,102 +213,8 @@ class DemandFinder {
     const auto select = [&](const Where& where) {
       return fit_on(idle, view_, key, where, nullptr).hosts;
     };
-    Where allowed = allowed_hosts(view_, key, nullptr);
-    if (among != nullptr) {
-      allowed =
-          allowed.only([among](const HostSlot& host) { return among->count(host.name) != 0; });
-    }
+    const Where allowed = allowed_hosts(view_, key, nullptr);
     return select(cheapest_hosts(key, allowed, select(allowed), select)).hosts;
-  }
-
-  // These hosts, and the existing ones in their racks.
-  std::vector<std::string> names_in_racks_of(const std::vector<Share>& hosts) const {
-    std::set<uint32_t> racks;
-    std::set<const HostSlot*> own;
-    for (const Share& share : hosts) {
-      racks.insert(share.host->rack);
-      own.insert(share.host);
-    }
-    std::vector<std::string> names;
-    for (const auto& [name, host] : view_.hosts().hosts()) {
-      const bool exists = host.usable() && !trial_.is_imagined(name);
-      if (own.count(&host) != 0 || (exists && racks.count(host.rack) != 0)) names.push_back(name);
-    }
-    return names;
-  }
-
-  // A promise does not cover a job for which the cluster is too small, so its hosts would be refilled.
-  void book(JobId id, const ClassKey& key, const std::vector<Share>& hosts,
-            bool awaits_reservation = false) {
-    const auto is_new = [this](const Share& share) { return trial_.is_imagined(share.host->name); };
-    if (std::none_of(hosts.begin(), hosts.end(), is_new)) return;
-    Booking booking = booking_of(key, {hosts});
-    if (key.racks.exclusive) booking.vacated = names_in_racks_of(hosts);
-    booking.waits_for_ends = true;
-    booking.awaits_reservation = awaits_reservation;
-    const auto earlier = view_.pool_bookings().find(id);
-    if (earlier != view_.pool_bookings().end() && is_as_good(earlier->second, booking) &&
-        still_suits(id, earlier->second)) {
-      booking = earlier->second;
-    }
-    demand_.bookings.emplace(id, std::move(booking));
-  }
-
-  std::set<std::string> new_or_idle_hosts(const Booking& booking) const {
-    std::set<std::string> names;
-    for (const auto& [name, tasks] : booking.hosts) {
-      const auto slot = view_.hosts().hosts().find(name);
-      const bool is_idle = slot != view_.hosts().hosts().end() && slot->second.idle();
-      if (is_idle || trial_.is_imagined(name)) names.insert(name);
-    }
-    return names;
-  }
-
-  // Whether two bookings differ only in busy hosts. The first must then stay, see keep_bookings().
-  bool is_as_good(const Booking& earlier, const Booking& booking) const {
-    return earlier.waits_for_ends && earlier.queue == booking.queue &&
-           new_or_idle_hosts(earlier) == new_or_idle_hosts(booking);
-  }
-
-  bool awaits_boot(const Booking& booking) const {
-    return std::any_of(booking.hosts.begin(), booking.hosts.end(), [this](const auto& host) {
-      return trial_.is_imagined(host.first) && offered_.count(host.first) == 0;
-    });
-  }
-
-  // A booking changes which other jobs the trial places, and so which hosts look busy and which job
-  // is the first overdue one. If that ended the booking, two plans would alternate.
-  void keep_bookings(bool of_starting_hosts) {
-    const auto is_new = [this](const auto& host) { return trial_.is_imagined(host.first); };
-    for (const auto& [id, booking] : view_.pool_bookings()) {
-      if (!booking.waits_for_ends || demand_.bookings.count(id) != 0 ||
-          !(of_starting_hosts ? awaits_boot(booking)
-                              : std::any_of(booking.hosts.begin(), booking.hosts.end(), is_new)))
-        continue;
-      if (still_suits(id, booking)) demand_.bookings.emplace(id, booking);
-    }
-  }
-
-  // The job may have been changed, moved or held since it was booked.
-  bool still_suits(JobId id, const Booking& booking) const {
-    const JobRecord* const job = view_.find(id);
-    if (job == nullptr || job->place != Place::kReady) return false;
-    std::set<std::string> names;
-    uint64_t all_tasks = 0;
-    for (const auto& [name, tasks] : booking.hosts) {
-      names.insert(name);
-      all_tasks += tasks;
-    }
-    bool suits = false;
-    job->each_key([&](const ClassKey& key) {
-      if (key.queue != booking.queue) return;
-      const size_t needed = hosts_if_idle(key, &names, !booking.awaits_reservation).size();
-      // Tasks that were dealt out beside running jobs need fewer idle hosts.
-      const bool has_its_tasks =
-          !booking.waits_for_ends && key.shape() != nullptr && key.shape()->tasks == all_tasks;
-      suits = needed == names.size() || (needed != 0 && has_its_tasks);
-    });
-    return suits;
   }
 
   // Multi-host jobs that must wait for busy hosts as well as for new ones.
@@ -368,63 +229,8 @@ class DemandFinder {
         demand_.hopeful.insert(id);
       else if (surprised_.count(id) != 0 && !is_held_back(job->key))
         demand_.thwarted.insert(id);
-      book(id, job->key, hosts);
-      // Before the next plan, a limit may make way, or a job that has passed it may start elsewhere.
-      const auto earlier = view_.pool_bookings().find(id);
-      if (earlier != view_.pool_bookings().end() && earlier->second.queue == job->key.queue &&
-          (limit_of(view_, job->key) ||
-           (awaits_boot(earlier->second) && still_suits(id, earlier->second))))
-        demand_.bookings.insert(*earlier);
     }
     serve_first_overdue_job(awaited);
-    keep_bookings(/*of_starting_hosts=*/true);
-    book_for_keepers();
-    keep_bookings(/*of_starting_hosts=*/false);
-  }
-
-  // The promise itself depends on the last plan's bookings. So that two plans cannot alternate, it
-  // replaces the job's booking only if it has more new hosts, or a further idle one.
-  void book_promise(JobId id, const ClassKey& key, const std::set<std::string>& promised) {
-    std::vector<Share> hosts = hosts_if_idle(key, &promised);
-    const bool awaits_reservation = hosts.empty();
-    if (awaits_reservation) hosts = hosts_if_idle(key, &promised, /*has_reservations=*/false);
-    const auto new_and_idle = [this](const Booking& booking) {
-      std::pair<size_t, std::set<std::string>> found;
-      for (const std::string& name : new_or_idle_hosts(booking)) {
-        if (trial_.is_imagined(name)) {
-          ++found.first;
-        } else {
-          found.second.insert(name);
-        }
-      }
-      return found;
-    };
-    const auto earlier = view_.pool_bookings().find(id);
-    if (earlier != view_.pool_bookings().end() && earlier->second.waits_for_ends &&
-        earlier->second.queue == key.queue) {
-      const auto [had_new, had_idle] = new_and_idle(earlier->second);
-      const auto [has_new, has_idle] = new_and_idle(booking_of(key, {hosts}));
-      if (had_new != 0 && had_new >= has_new &&
-          std::includes(had_idle.begin(), had_idle.end(), has_idle.begin(), has_idle.end()) &&
-          still_suits(id, earlier->second)) {
-        demand_.bookings.insert(*earlier);
-        return;
-      }
-    }
-    book(id, key, hosts, awaits_reservation);
-  }
-
-  // A promise in the trial has kept new hosts from other jobs. It must then hold in real rounds too.
-  void book_for_keepers() {
-    for (const auto& keeper : trial_.keepers()) {
-      const JobId id = keeper.first;
-      const JobRecord* const job = view_.find(id);
-      if (job == nullptr || job->place != Place::kReady || !needs_several_hosts(job->key)) continue;
-      job->each_key([&](const ClassKey& key) {
-        if (demand_.bookings.count(id) == 0) book_promise(id, key, keeper.second);
-        if (demand_.bookings.count(id) == 0) book(id, key, hosts_if_idle(key));
-      });
-    }
   }
 
   void serve_first_overdue_job(std::map<JobId, std::vector<std::string>>* awaited) {
@@ -441,17 +247,12 @@ class DemandFinder {
     while (const JobClass* const cls = walk.next()) {
       if (!needs_several_hosts(*cls->key) || !view_.is_overdue(walk.id(), now_ms_)) continue;
       const std::vector<Share> hosts = hosts_if_idle(*cls->key);
-      book(walk.id(), *cls->key, hosts);
       if (hosts.empty() || !std::all_of(hosts.begin(), hosts.end(), may_be_free_soon)) continue;
-      const size_t chosen_before = demand_.new_hosts.size();
       for (const Share& share : hosts) {
         choose(HostPool::likely_alloc_of(cls->key->of(share), *share.host), walk.id(), *cls->key,
                /*is_wide=*/true);
         claim(walk.id(), share.host->name, awaited);
       }
-      // Some hosts may be busy only in the trial. The next plan finds out, with the new hosts.
-      if (demand_.new_hosts.size() != chosen_before)
-        demand_.bookings.at(walk.id()).waits_for_ends = false;
       return;
     }
   }
@@ -459,7 +260,7 @@ class DemandFinder {
   View& view_;
   const std::vector<PoolRoom>& rooms_;
   const int64_t now_ms_;
-  Trial trial_;
+  PoolTrial trial_;
   std::vector<size_t> left_;               // of each pool's room
   std::map<std::string, size_t> offered_;  // imagined but not chosen, with the pool's position
   std::set<JobId> surprised_;              // jobs with a new host that is unlike the plan
@@ -470,38 +271,6 @@ class DemandFinder {
 };
 
 }  // namespace
-
-std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms) {
-  std::map<std::string, size_t> counts;
-  for (const auto& [name, entry] : view.pool_hosts().all())
-    ++counts[entry.host.instance_of_pool->pool];
-  std::vector<PoolRoom> rooms;
-  for (const Pool* const pool : view.rules().pools()) {
-    PoolRoom& room = rooms.emplace_back();
-    room.pool = with_defaults(*pool);
-    const size_t count = counts[pool->name];
-    const size_t most = std::min(pool->max_hosts, allowance_to_start(*pool, now_ms).hosts);
-    if (count >= most || is_backing_off(pool->status, now_ms)) continue;
-    const std::vector<std::string>& failed = pool->status.failed_hosts;
-    std::set<std::string> is_failed(failed.begin(), failed.end());
-    std::set<std::string> last;
-    for (const std::string& name : view.rules().hosts_of_pool(pool->name)) {
-      if (is_name_taken(view, name)) continue;
-      if (is_failed.count(name) != 0)
-        last.insert(name);
-      else
-        room.names.push_back(name);
-    }
-    room.sound_names = room.names.size();
-    for (const std::string& name : failed)
-      if (last.count(name) != 0) room.names.push_back(name);
-    room.hosts = std::min(most - count, room.names.size());
-  }
-  std::stable_sort(rooms.begin(), rooms.end(), [](const PoolRoom& a, const PoolRoom& b) {
-    return a.pool.price_micros < b.pool.price_micros;
-  });
-  return rooms;
-}
 
 HostDemand find_demand(View* view, int64_t now_ms, const PlanOptions& options) {
   if (!view->rules().has_pools() || view->ready().size() == 0) return {};

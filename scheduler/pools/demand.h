@@ -10,20 +10,11 @@
 #include <string>
 #include <vector>
 
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/claims/pool_supply.h"
+#include "scheduler/policy/pass/pass.h"
 #include "scheduler/pools/plan_options.h"
 
 namespace xce::sched {
-
-// What a pool could start now.
-struct PoolRoom {
-  Pool pool;                       // with its defaults
-  size_t hosts = 0;                // how many; 0 while it is backing off, or has no money
-  std::vector<std::string> names;  // the unused ones, in order
-  size_t sound_names = 0;          // the others come last, because their last start failed
-};
-// The cheapest pool comes first.
-std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms);
 
 // The job for which the instance was started, until it has had a job. Otherwise 0.
 inline JobId awaited_job(const Instance& instance) {
@@ -46,7 +37,6 @@ struct HostDemand {
   std::set<JobId> hopeful;              // unplaced jobs that can still get all their hosts
   std::set<JobId> thwarted;             // jobs that could start if their new hosts were as planned
   std::map<std::string, JobId> excess;  // unused hosts beyond the limits of their owners
-  Bookings bookings;                    // of multi-host jobs that need new hosts and existing ones
   bool complete = true;                 // false: not all jobs were considered
 };
 

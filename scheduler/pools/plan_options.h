@@ -6,12 +6,12 @@
 #include <cstdint>
 #include <functional>
 
-#include "scheduler/policy/round/round_limits.h"
+#include "scheduler/policy/pass/pass_options.h"
 
 namespace xce::sched {
 
 struct PlanOptions {
-  RoundLimits round;
+  PassOptions round;
   size_t max_jobs = 20'000;  // that one plan places
   // Since when this scheduler has been able to reach the cluster. A host is not blamed for being
   // silent before then.

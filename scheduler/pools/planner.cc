@@ -12,6 +12,7 @@
 #include "model/codes/pools.h"
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/pool_spending.h"
+#include "scheduler/policy/view/snapshot.h"
 #include "scheduler/pools/demand.h"
 #include "scheduler/pools/spending.h"
 #include "scheduler/pools/successors.h"
@@ -248,7 +249,13 @@ class PoolPlan {
 }  // namespace
 
 std::vector<InstanceChange> plan_pools(View* view, int64_t now_ms, const PlanOptions& options) {
-  return plan_for_demand(view, now_ms, options, find_demand(view, now_ms, options));
+  view->set_now(now_ms);
+  view->release_parked(now_ms);
+  Snapshot snapshot = Snapshot::for_pools(options.max_jobs);
+  while (snapshot.read(*view)) {
+  }
+  return plan_for_demand(view, now_ms, options,
+                         find_demand(snapshot.build(now_ms).get(), now_ms, options));
 }
 
 std::vector<InstanceChange> plan_for_demand(View* view, int64_t now_ms, const PlanOptions& options,
@@ -262,7 +269,6 @@ std::vector<InstanceChange> plan_for_demand(View* view, int64_t now_ms, const Pl
   for (const PoolRoom& room : rooms)
     PoolPlan(*view, room, demand, now_ms, options.connected_ms, &changes)
         .run(hosts[room.pool.name]);
-  view->set_pool_bookings(std::move(demand.bookings));
   view->set_starting_hosts(std::move(demand.starting));
   return changes;
 }

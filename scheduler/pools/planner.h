@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "model/types/pool.h"
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/pass/pass.h"
 #include "scheduler/pools/demand.h"
 #include "scheduler/pools/plan_options.h"
 

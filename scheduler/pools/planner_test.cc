@@ -150,71 +150,70 @@ TEST_F(PlannerTest, AJobForWhichAPoolIsKeptEmptyAlsoGetsTheClustersHosts) {
   EXPECT_EQ(round(), std::vector<JobId>{2});
 }
 
-// Job 1 fills n1 for 100 s. Job 3 is booked on that, on the idle n2 and on a host that is to come.
-class BookingTest : public PlannerTest {
+// Job 1 fills n1 for 100 s. Job 3 needs that, the idle n2 and a host that the pool could start.
+class LaterHostsTest : public PlannerTest {
  protected:
-  BookingTest() {
+  LaterHostsTest() {
+    pool("a", 1);
     host("n1", 4);
     job(1, 4).spec.time_limit_s = 100;
-    tell();
+    plan();
     round();
     host("n2", 4);
     options(2, 4, [](JobOptions& asked) { asked.wanted_hosts = "n1"; }).spec.time_limit_s = 1000;
     job(3, 4).spec.nodes = 3;
-    booking_.hosts = {{"n1", 1}, {"n2", 1}, {"a-1", 1}};
   }
 
-  bool backfills(uint32_t time_limit_s, Backfill backfill = Backfill::kEasy) {
+  bool backfills(uint32_t time_limit_s) {
     job(4).spec.time_limit_s = time_limit_s;
     tell();
-    booking_.queue = view.find(3)->key.queue;
-    booking_.waits_for_ends = true;
-    view.set_pool_bookings({{3, booking_}});
-    RoundLimits limits;
-    limits.backfill = backfill;
-    return round(limits) == std::vector<JobId>{4};
+    return round() == std::vector<JobId>{4};
   }
-
-  Booking booking_;
 };
 
-TEST_F(BookingTest, BeginsAfterThePromiseOfAnEarlierJob) {
-  job(5, 2).spec.time_limit_s = 100;  // so that job 3 finds no room, and asks for no promises
-  tell(5);
-  ASSERT_EQ(round(), std::vector<JobId>{5});
-  for (int i = 0; i < 200; ++i) host("small" + std::to_string(i), 1);  // nor does the sieve
-  options(4, 1, [](JobOptions& asked) { asked.wanted_hosts = "n2"; });
+TEST_F(LaterHostsTest, TheirClaimBeginsAfterThePromiseOfAnEarlierJob) {
   EXPECT_FALSE(backfills(1200));
   EXPECT_TRUE(backfills(500));
 }
 
-TEST_F(BookingTest, BehindAJobWithoutALimitBeginsWhenTheRunningJobsEnd) {
-  jobs[2].spec.time_limit_s = 0;
-  EXPECT_FALSE(backfills(200, Backfill::kConservative));
-  EXPECT_TRUE(backfills(50, Backfill::kConservative));
+TEST_F(LaterHostsTest, NothingIsClaimedWhileThePoolBacksOff) {
+  back_off("a");
+  plan();
+  EXPECT_TRUE(backfills(1200));
 }
 
-TEST_F(BookingTest, OfAnExclusiveRackBeginsWhenAllItsHostsAreFree) {
-  options(3, 4, [](JobOptions& asked) { asked.exclusive_racks = true; }).spec.nodes = 2;
-  booking_.hosts.erase(booking_.hosts.begin());
-  booking_.vacated = {"n2", "a-1"};
-  options(3, 4, [](JobOptions& asked) { asked.refused_hosts = "n1"; });
-  EXPECT_FALSE(backfills(1200));
-  EXPECT_TRUE(backfills(500));
-}
-
-TEST_F(PlannerTest, AnExclusiveJobOnNewHostsAlsoBooksTheRestOfTheirRack) {
-  host("n1", 1);
+TEST_F(PlannerTest, EachJobKeepsItsExistingHostsWhileItsOthersBoot) {
   pool("a", 2);
-  queue("default").max_time_s = 100;
-  job(1).spec.time_limit_s = 100;
+  host("n1", 4);
+  host("n2", 4);
+  for (const JobId id : {1, 2}) {
+    const std::string name = "n" + std::to_string(3 - id);
+    options(id, 4, [&](JobOptions& asked) { asked.refused_hosts = name; }).spec.nodes = 2;
+  }
+  ASSERT_EQ(plan(), "start a-1, start a-2");
+  job(3).spec.time_limit_s = 60;
+  tell(3);
+  EXPECT_EQ(round(), std::vector<JobId>{});
+  join_all();
+  EXPECT_EQ(round(), (std::vector<JobId>{1, 2}));
+}
+
+TEST_F(PlannerTest, StartsNoHostForTasksWhoseRoomIsBeingMade) {
+  pool("a");
+  host("n1", 4);
+  queue("low").priority = -1;
+  queue("low").preemptible = true;
+  job(1, 4).spec.queue = "low";
   tell();
   round();
-  options(2, 4, [](JobOptions& asked) { asked.exclusive_racks = true; }).spec.nodes = 2;
+  array(2, 2, 2);
   tell();
-  now_ms += 100'000;
-  plan();
-  EXPECT_EQ(view.pool_bookings().at(2).vacated, (std::vector<std::string>{"a-1", "a-2", "n1"}));
+  for (const size_t step : {1, 256}) {
+    plan_options.round.max_evictors = plan_options.round.max_dispatches = step;
+    EXPECT_EQ(plan(), "");
+  }
+  round();
+  EXPECT_EQ(plan(), "");
 }
 
 TEST_F(PlannerTest, StartsAsManyHostsAsTheJobsFillAndOnlyOnce) {
@@ -756,32 +755,6 @@ TEST_F(PlannerTest, StartsNoHostsThatWouldWaitForHours) {
   EXPECT_EQ(plan(), "start a-2, start a-3");
 }
 
-TEST_F(PlannerTest, ABookingOfABootingHostLastsWhileItSuitsTheJobInAnyOfItsQueues) {
-  pool("a", 1);
-  host("h1", 8);
-  host("h2", 8);
-  queue("default").hosts = "h1";
-  queue("cloud");
-  job(1, 8).spec.nodes = 2;
-  jobs[1].spec.queue = "cloud";
-  tell();
-  ASSERT_EQ(round(), std::vector<JobId>{1});
-  job(2).spec.queue = "cloud";
-  ASSERT_EQ(plan(), "start a-1");
-  options(3, 4, [](JobOptions& asked) { asked.queues = {"default", "cloud"}; }).spec.nodes = 2;
-  tell(3);
-  Booking booking;
-  booking.queue = view.find(2)->key.queue;
-  booking.hosts = {{"h1", 1}, {"a-1", 1}};
-  booking.waits_for_ends = true;
-  view.set_pool_bookings({{3, booking}});
-  plan();
-  EXPECT_EQ(view.pool_bookings().count(3), 1U);
-  jobs[3].spec.cpus = 8;
-  plan();
-  EXPECT_EQ(view.pool_bookings().count(3), 0U);
-}
-
 TEST_F(PlannerTest, AJobWithARangeGetsAsManyOfItsQueuesHostsAsThereIsRoomFor) {
   pool("a", 2).hosts = "n[1-9]";
   queue("default").hosts = "n[5-9]";
@@ -966,26 +939,18 @@ TEST(PlannerTrialTest, GivesTheHostOfAJobThatHasStartedToTheNextOne) {
   EXPECT_EQ(changes[0].owner_job, 2U);
 }
 
-TEST(PlannerTrialTest, ReachesAJobBehindABacklogWhateverTheBounds) {
-  PoolStory s;
-  s.pool("a");
-  s.plan_options.round.max_tries = s.plan_options.round.max_promise_looks = 2;
-  for (JobId id = 1; id <= 20; ++id) s.job(id, 100 + id);
-  s.job(21, 4);
-  EXPECT_EQ(s.plan(), "start a-1");
-}
-
 // Two views get the same events, and only one of them is planned on.
 TEST(PlannerTrialTest, LeavesNoTraceInTheView) {
   for (uint32_t seed = 0; seed < 200; ++seed) {
     std::mt19937 random(seed);
-    PoolStory planned;
-    Story untouched;
+    PoolStory planned, untouched;
     planned.pool("a", 1 + random() % 6);
     planned.pool("b", 1 + random() % 6).cpus = 8;
     planned.plan();
+    untouched.pools = planned.pools;
+    untouched.plan();
     JobId next = 1;
-    for (Story* const story : {static_cast<Story*>(&planned), &untouched}) {
+    for (Story* const story : {&planned, &untouched}) {
       story->queue("default").max_running = seed % 7;
       story->tell_queues();
       for (const char* const name : {"h1", "h2"}) story->host(name, 8);
@@ -993,7 +958,7 @@ TEST(PlannerTrialTest, LeavesNoTraceInTheView) {
     for (int turn = 0; turn < 12; ++turn) {
       const uint32_t tasks = 1 + random() % 5, cpus = 1 + random() % 8, nodes = 1 + random() % 2;
       const bool singleton = random() % 4 == 0;
-      for (Story* const story : {static_cast<Story*>(&planned), &untouched}) {
+      for (Story* const story : {&planned, &untouched}) {
         Job& added = story->array(next, tasks, cpus);
         added.spec.nodes = nodes;
         if (singleton)
@@ -1001,8 +966,7 @@ TEST(PlannerTrialTest, LeavesNoTraceInTheView) {
         story->tell(next);
       }
       next += tasks;
-      plan_pools(&planned.view, planned.now_ms, {});
-      planned.view.set_pool_bookings({});  // which are a result of the plan
+      find_demand(&planned.view, planned.now_ms, {});
       ASSERT_EQ(planned.view.records(), untouched.view.records()) << seed;
       ASSERT_EQ(planned.view.waiting(), untouched.view.waiting()) << seed;
       ASSERT_EQ(planned.view.hosts().hosts().size(), 2U) << seed;

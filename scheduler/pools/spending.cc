@@ -4,7 +4,7 @@
 
 #include "model/configuration/pool_spending.h"
 #include "model/types/grace.h"
-#include "scheduler/policy/round/pool_money.h"
+#include "scheduler/policy/limits/pool_money.h"
 
 namespace xce::sched {
 namespace {

@@ -5,12 +5,12 @@
 #include <set>
 #include <utility>
 
-#include "scheduler/policy/round/quotas.h"
+#include "scheduler/policy/limits/quotas.h"
 
 namespace xce::sched {
 namespace {
 
-// The view is locked. The next plan serves the jobs that this search does not reach.
+// Passes wait meanwhile. The next plan serves the jobs that this search does not reach.
 constexpr size_t kMostClassesForSuccessors = 20'000;
 
 bool asks_for_no_more(const ClassKey& key, const ClassKey& than) {

@@ -1,58 +1,55 @@
-// Scheduling rounds on hosts that do not exist. A trial changes the view, and its destructor undoes
-// all changes. PURE.
+// Passes on hosts that do not exist. It changes the view, and its destructor undoes all changes.
+// PURE.
 #ifndef XCE_SCHEDULER_POOLS_TRIAL_H_
 #define XCE_SCHEDULER_POOLS_TRIAL_H_
 
-#include <cstddef>
 #include <cstdint>
-#include <map>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/claims/pool_supply.h"
+#include "scheduler/policy/pass/trial.h"
 #include "scheduler/pools/plan_options.h"
 
 namespace xce::sched {
 
-class Trial {
+class PoolTrial {
  public:
-  Trial(View* view, int64_t now_ms, const PlanOptions& options);
-  ~Trial();
-  Trial(const Trial&) = delete;
-  Trial& operator=(const Trial&) = delete;
+  PoolTrial(View* view, int64_t now_ms, const PlanOptions& options);
+  ~PoolTrial();
 
   // Makes a host usable: one that is starting, or an unused name of a pool.
   void imagine(const Host& starting);
-  void imagine(const Pool& pool, const std::string& name);
+  void imagine(const Pool& pool, const std::string& name) {
+    imagine(unstarted_.host_of(pool, name));
+  }
   // Takes that back. No job of the trial may be on the host.
   void forget(const std::string& name);
   bool is_imagined(const std::string& name) const { return imagined_.count(name) != 0; }
 
   // Places all jobs that can start, or can preempt others now.
   void run();
-  // Takes back all but the first `count` placements, which must be where a run() began.
-  void undo_to(size_t count);
-  const std::vector<Dispatch>& placed() const { return placed_; }
-  // The jobs for which another has had to wait, in any run, with their last promises.
-  const Keepers& keepers() const { return keepers_; }
+  Trial::Mark mark() const { return trial_.mark(); }
+  void undo_to(const Trial::Mark& mark) { trial_.undo_to(mark); }
+
+  const std::vector<Dispatch>& placed() const { return trial_.noted().dispatches; }
   // Whether it has placed as many jobs as it may, or is cancelled.
-  bool is_full() const { return placed_.size() >= options_.max_jobs || is_cancelled(); }
+  bool is_full() const { return placed().size() >= options_.max_jobs || is_cancelled(); }
   bool is_cancelled() const { return options_.is_cancelled && options_.is_cancelled(); }
+
   // Where a host that has not been started is taken to be.
-  const std::string& location_of(const std::string& host);
+  const std::string& location_of(const std::string& host) { return unstarted_.location_of(host); }
 
  private:
+  void start_preemptors(const std::vector<Claim>& claims);
+
   View& view_;
-  const int64_t now_ms_;
-  PlanOptions options_;
-  std::vector<Dispatch> placed_;
-  std::vector<std::pair<size_t, Eviction>> evicted_;  // with the placements before its round
+  const PlanOptions options_;
+  Trial trial_;
+  const Trial::Mark first_;
+  UnstartedHosts unstarted_;
   std::set<std::string> imagined_;
-  Keepers keepers_;
-  Sweep real_sweep_;                              // the view's, while the trial has its own
-  std::map<std::string, std::string> locations_;  // from the topology, once one is needed
 };
 
 }  // namespace xce::sched

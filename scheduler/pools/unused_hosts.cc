@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "model/configuration/pool_records.h"
-#include "scheduler/policy/round/quotas.h"
+#include "scheduler/policy/limits/quotas.h"
 
 namespace xce::sched {
 

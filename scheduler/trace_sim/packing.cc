@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/pass/pass.h"
 #include "scheduler/policy/view/view.h"
 #include "scheduler/trace_sim/random.h"
 
@@ -50,7 +50,7 @@ absl::StatusOr<PackingResult> pack(const Trace& trace, const Machine& machine, d
     job.submit_ms = job.eligible_ms = static_cast<int64_t>(job.id) * 1000;
     job.modify_index = ++revision;
     view.put_job(job);
-    const RoundResult round = run_round(&view, job.submit_ms);
+    const Plan round = run_pass(&view, job.submit_ms);
     if (round.dispatches.empty()) {
       ++result.dropped;
       job.state = JobState::kKilled;

@@ -10,7 +10,7 @@
 
 #include "absl/container/btree_set.h"
 #include "scheduler/policy/explain/estimate.h"
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/pass/pass.h"
 #include "scheduler/policy/view/view.h"
 #include "scheduler/trace_sim/machine.h"
 #include "scheduler/trace_sim/starvation_check.h"
@@ -61,7 +61,7 @@ class Simulation {
         faulty_hosts_(faulty_hosts(options.faults, machine_)),
         open_faults_(machine_.hosts().size()) {
     limits_.backfill = options.backfill;
-    limits_.max_tries = SIZE_MAX;  // a bound for the sake of reaction time; here only results count
+    limits_.depth = SIZE_MAX;  // a bound for the sake of reaction time; here only results count
     view_.set_fair_share(options.fair_share_half_life_s * 1000);
     view_.set_order(options.order);
     for (size_t i = 0; i < machine_.hosts().size(); ++i) put_host(i);
@@ -281,9 +281,9 @@ class Simulation {
 
   void decide() {
     while (!waiting_.empty()) {
-      const RoundResult result = run_round(&view_, ms(now_s_), limits_);
+      const Plan result = run_pass(&view_, ms(now_s_), limits_);
       for (const Dispatch& dispatch : result.dispatches) started(dispatch);
-      if (!result.more && !result.is_unfinished) return;
+      if (!result.more) return;
     }
   }
 
@@ -328,7 +328,7 @@ class Simulation {
   const Machine machine_;
   const std::map<std::string, size_t> faulty_hosts_;
   std::vector<int> open_faults_;  // by host
-  RoundLimits limits_;
+  PassOptions limits_;
   View view_;
   StarvationCheck starvation_{&view_};
   Index revision_ = 0;

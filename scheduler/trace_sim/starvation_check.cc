@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "scheduler/policy/order/ranking.h"
 #include "scheduler/policy/placement/selector.h"
-#include "scheduler/policy/round/ranking.h"
 
 namespace xce::sched {
 namespace {

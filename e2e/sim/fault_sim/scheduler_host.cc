@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/pipeline/pipeline.h"
-#include "scheduler/policy/round/order.h"
+#include "scheduler/policy/order/order.h"
 
 namespace xce::sim {
 

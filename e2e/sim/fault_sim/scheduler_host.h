@@ -9,7 +9,7 @@
 
 #include "e2e/sim/fault_sim/os/clients.h"
 #include "e2e/sim/fault_sim/os/process.h"
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/pass/pass.h"
 
 namespace xce::sched {
 class Pipeline;
@@ -23,7 +23,7 @@ class SchedulerHost {
   struct Options {
     std::string name;
     HostId address = 0;
-    sched::RoundLimits round = {};
+    sched::PassOptions round = {};
     int64_t fair_share_half_life_ms = 0;
     sched::Provider* provider = nullptr;  // of all pools
   };

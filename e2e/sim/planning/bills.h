@@ -23,9 +23,9 @@ class Bills {
   // The ledger, from which a new scheduler reads the usage, has whole seconds.
   void round_usage();
   const ShareUsage& usage() const { return usage_; }
-  // A start is charged a minute, which orders the jobs until the end of its sweep.
+  // A start is charged a minute, which orders the jobs until the end of its pass.
   void charge_start(const Situation& now, const Tenant& started);
-  void end_sweep() { charges_.clear(); }
+  void end_pass() { charges_.clear(); }
   ShareUsage usage_with_charges() const;
   // Compares the accounts' charges. That of each attempt is rounded up.
   void check(const Situation& now, uint64_t attempts, Findings* findings) const;

@@ -78,7 +78,7 @@ class PlanCheck {
     }
     if (is_skipped(job) || now_.exempts(Exemption::kKeptLimit, may_wait_for_others(job)))
       return false;
-    if (has_place_before(start_ms, job, id, own)) {
+    if (has_place_before(start_ms, job, id)) {
       findings_.push_back({"a place of the conservative plan is late", who});
     }
     return true;
@@ -157,10 +157,8 @@ class PlanCheck {
                 .empty();
   }
 
-  bool has_place_before(int64_t start_ms, const Waiter& job, JobId id, const Places& own) const {
-    const bool keeps_hosts =
-        now_.exempts(Exemption::kOutdatedSweep, now_.site.outdates_sweeps && !own.empty());
-    const World world = keeps_hosts ? only_on(own, now_.world) : now_.world;
+  bool has_place_before(int64_t start_ms, const Waiter& job, JobId id) const {
+    const World& world = now_.world;
     Places others = those_of(places_, [](const SetAside& place) { return place.is_firm; });
     absl::c_copy_if(ahead_, std::back_inserter(others),
                     [id](const SetAside& place) { return !place.is_firm && place.job != id; });

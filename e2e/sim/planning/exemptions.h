@@ -26,7 +26,6 @@ enum class Exemption : uint8_t {
   kCostOfVictims,
   kPoolCharges,
   kBackOff,
-  kOutdatedSweep,
   kNotExamined,
 };
 
@@ -47,7 +46,6 @@ inline constexpr std::array kExemptionTexts = {
     "prices, weights or a guarantee also choose the victims",
     "a job also pays for hosts that were started for it",
     "a pool backs off after a failed start",
-    "an outdated sweep plans a promise again on its hosts, and repeats no passed turn",
     "a large site has only the cheap checks for jobs behind the first two of a queue",
 };
 static_assert(kExemptionTexts.size() == static_cast<size_t>(Exemption::kNotExamined) + 1);

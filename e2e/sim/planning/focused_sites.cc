@@ -511,8 +511,8 @@ class FocusedSiteMaker : Dice {
 
   void choose_order() {
     site_.order.backfill = static_cast<SiteOrder::Backfill>(pick({0, 1, 2, 2, 3}));
-    site_.interrupts_sweeps = one_in(2);
-    if (one_in(4)) tighten_bounds(&site_);
+    site_.interrupts_passes = one_in(2);
+    site_.awaits_rounds = one_in(4);
   }
 
   void give_grace_period(JobSpec* spec) {

@@ -36,10 +36,10 @@ class SiteMaker : Dice {
       add_job(time_ms);
     }
     if (one_in(6)) site_.restart_ms = kBeginningMs + between(1, 15) * kTickMs;
-    site_.interrupts_sweeps = one_in(2);
+    site_.interrupts_passes = one_in(2);
     site_.is_predictable = uses_whole_limits_ && !uses_pool_;
     if (is_varied_) vary();
-    if (one_in(4)) tighten_bounds(&site_);
+    site_.awaits_rounds = one_in(4);
     return std::move(site_);
   }
 
@@ -324,8 +324,6 @@ void complete_submission(JobSpec* spec) {
   spec->body = std::make_shared<const JobBody>(JobBody{"", {"/bin/true"}, {}});
   spec->uid = spec->gid = spec->user == "ann" ? 1001 : 1002;
 }
-
-void tighten_bounds(Site* site) { site->has_tight_bounds = site->awaits_rounds = true; }
 
 Site generate_site(uint64_t seed) { return SiteMaker(seed).make(); }
 

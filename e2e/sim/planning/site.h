@@ -60,10 +60,7 @@ struct Site {
   std::vector<HostWeight> weights;  // of one host each
   SiteOrder order;
   int64_t restart_ms = 0;          // of the scheduler; 0: never
-  bool interrupts_sweeps = false;  // victims stop and pools plan after each round of a sweep
-  bool has_whole_rounds = false;   // otherwise a round makes one decision, which can be checked
-  bool has_tight_bounds = false;   // every other bound on the work of a round is 2
-  bool outdates_sweeps = false;    // another event follows each start
+  bool interrupts_passes = false;  // each decision ends its pass
   bool awaits_rounds = false;      // victims stop and pools plan only once the rounds have settled
   bool is_large = false;           // too large to try every set of hosts, or to check every job
   bool is_predictable = false;     // all jobs use their time limits, and there is no pool
@@ -75,7 +72,6 @@ struct Site {
 std::vector<uint32_t> first_indices(size_t tasks);  // of an array
 // Adds the command, and the IDs of the user.
 void complete_submission(JobSpec* spec);
-void tighten_bounds(Site* site);
 // Estimates assume it too.
 inline bool awaits_rounds(const Site& site) { return site.awaits_rounds || site.is_predictable; }
 

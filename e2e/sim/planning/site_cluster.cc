@@ -17,10 +17,10 @@
 #include "model/configuration/pool_rules.h"
 #include "model/json/trial_job.h"
 #include "scheduler/pipeline/job_questions.h"
+#include "scheduler/policy/claims/claim_table.h"
 #include "scheduler/policy/explain/estimate.h"
 #include "scheduler/policy/explain/reasons.h"
-#include "scheduler/policy/round/claims.h"
-#include "scheduler/policy/round/order.h"
+#include "scheduler/policy/order/order.h"
 #include "scheduler/pools/planner.h"
 
 namespace xce::planning {
@@ -33,15 +33,16 @@ std::string trace_line(const Job& job) {
                       absl::StrJoin(job.allocs, ",", host), " ", job.reason.text());
 }
 
-Places places_of(const sched::View& view, const sched::Claims& claims) {
+Places places_of(const sched::View& view, const sched::ClaimTable& claims) {
   static_assert(kNoTime == sched::kNever);
   Places places;
   const auto add = [&](const sched::HostSlot& host) {
-    for (const sched::RoomClaim& claim : claims.on(host)) {
-      const sched::Need& need = claim.need;
+    for (const sched::HostClaim& each : claims.on(host)) {
+      const sched::Claim& claim = *each.claim;
+      const sched::Need& need = each.need;
       places.push_back({claim.job, view.name(claim.queue),
                         Alloc{host.name, need.cpus, need.memory_mb, need.gres}, need.exclusive,
-                        claim.is_firm, claim.from_ms, claim.is_firm ? kNoTime : claim.due_ms,
+                        claim.is_firm(), claim.from_ms, claim.is_firm() ? kNoTime : claim.due_ms,
                         claim.ends_ms, claim.victims});
     }
   };
@@ -57,10 +58,6 @@ SiteCluster::SiteCluster(const Site* site, std::string* trace, Findings* finding
   constexpr sched::Backfill kModes[] = {sched::Backfill::kNone, sched::Backfill::kEasy,
                                         sched::Backfill::kShortest, sched::Backfill::kConservative};
   limits_.backfill = kModes[site_.order.backfill];
-  if (site_.has_tight_bounds) {
-    limits_.max_dispatches = limits_.max_evictors = limits_.max_offers = 2;
-    limits_.max_tries = limits_.max_looks = limits_.max_promise_looks = 2;
-  }
   Entry first;
   first.time_ms = now_ms_;
   first.version = own_version();
@@ -87,8 +84,6 @@ void SiteCluster::restart_scheduler(const ShareUsage& usage) {
   sched::OrderSettings settings;
   settings.smallest_first = order.smallest_first;
   settings.overdue_after_s = order.overdue_after_s;
-  settings.preempt_for_limits = settings.preempt_least_harm = true;
-  settings.guarantees_count_only_gpus = true;
   settings.weights = {
       order.age_weight, order.size_weight, order.fair_share_weight, order.qos_weight, 0,
       order.max_age_s};
@@ -123,11 +118,7 @@ void SiteCluster::answer_tracker() {
 }
 
 void SiteCluster::take(const Event& event) {
-  if (const auto* const job = std::get_if<Job>(&event)) {
-    if (trace_ != nullptr)
-      absl::StrAppend(trace_, (now_ms_ - kBeginningMs) / 1000, " ", trace_line(*job), "\n");
-    view_->put_job(*job);
-  }
+  if (const auto* const job = std::get_if<Job>(&event)) view_->put_job(*job);
   if (const auto* const host = std::get_if<Host>(&event)) view_->put_host(*host);
   if (const auto* const gone = std::get_if<HostRemoved>(&event))
     view_->remove_host(gone->name, index_);
@@ -149,10 +140,20 @@ Result SiteCluster::apply(Role role, const std::string& name, Op op, const JobSp
   command.op = std::move(op);
   const state::Applied applied = state_.apply(++index_, entry);
   if (view_ == nullptr) return applied.results.at(0);
-  view_->set_now(now_ms_);
-  for (const Event& event : applied.events) take(event);
-  answer_tracker();
+  for (const Event& event : applied.events) {
+    if (const auto* const job = std::get_if<Job>(&event); job != nullptr && trace_ != nullptr) {
+      absl::StrAppend(trace_, (now_ms_ - kBeginningMs) / 1000, " ", trace_line(*job), "\n");
+    }
+    inbox_.push_back(event);
+  }
+  if (!is_in_pass()) take_inbox();
   return applied.results.at(0);
+}
+
+void SiteCluster::take_inbox() {
+  view_->set_now(now_ms_);
+  for (const Event& event : std::exchange(inbox_, {})) take(event);
+  answer_tracker();
 }
 
 void SiteCluster::join(const HostAttrs& host, const std::string& instance_key) {
@@ -294,17 +295,29 @@ bool SiteCluster::has_arrivals() const {
          });
 }
 
-sched::RoundResult SiteCluster::run_round() {
-  round_index_ = index_;
-  sched::RoundLimits limits = limits_;
-  if (!site_.has_whole_rounds) limits.max_dispatches = limits.max_evictors = 1;
-  if (limits.backfill != sched::Backfill::kConservative || site_.has_whole_rounds) {
-    return sched::run_round(view_, now_ms_, limits);
+sched::Plan SiteCluster::step() {
+  if (!is_in_pass()) {
+    round_index_ = index_;
+    sched::PassOptions options = limits_;
+    options.max_dispatches = options.max_evictors = 1;
+    pass_ = std::make_unique<sched::Pass>(view_, now_ms_, options);
   }
-  return sched::run_round(view_, now_ms_, limits, [this](const sched::Claims& claims) {
-    places_ = places_of(*view_, claims);
+  sched::Plan plan = pass_->step();
+  if (limits_.backfill == sched::Backfill::kConservative && !plan.dispatches.empty()) {
+    places_ = places_of(*view_, pass_->state()->claims);
     if (trace_ != nullptr) absl::StrAppend(trace_, places_text(places_));
-  });
+  }
+  if (pass_->has_ended()) stop_pass();
+  return plan;
+}
+
+void SiteCluster::stop_pass() {
+  pass_.reset();
+  take_inbox();
+}
+
+std::vector<Eviction> SiteCluster::held_evictions() const {
+  return is_in_pass() ? pass_->state()->held_evictions : std::vector<Eviction>();
 }
 
 bool SiteCluster::is_round_outdated() const {
@@ -313,24 +326,18 @@ bool SiteCluster::is_round_outdated() const {
   });
 }
 
-void SiteCluster::withdraw(const sched::RoundResult& round, size_t first) {
+void SiteCluster::withdraw(const sched::Plan& round, size_t first) {
+  stop_pass();
   for (size_t i = round.dispatches.size(); i-- > first;)
     view_->roll_back(round.dispatches[i].job, round.dispatches[i].attempt, 0);
   for (const Eviction& eviction : round.evictions)
     view_->undo_eviction(eviction.job, eviction.attempt);
 }
 
-void SiteCluster::end_sweep() {
-  for (const Eviction& held : std::exchange(view_->sweep(), {}).held_evictions)
-    view_->undo_eviction(held.job, held.attempt);
-}
-
 bool SiteCluster::start(const Dispatch& dispatch) {
   const Dispatches one{state_.scheduler().epoch, {dispatch}};
   if (apply(Role::kScheduler, "s", one).item_status.at(0) != 0) return false;
-  decisions_.emplace(now_ms_, trace_line(*state_.job(dispatch.job)));
   report(NotifyKind::kStart, dispatch.job, JobState::kCompleted);
-  if (site_.outdates_sweeps) view_->put_queue(state_.queues().begin()->second);
   const int64_t run_ms = std::prev(run_ms_.upper_bound(dispatch.job))->second;
   const Request request{state_.job(dispatch.job)};
   runs_[dispatch.job] = {
@@ -340,8 +347,6 @@ bool SiteCluster::start(const Dispatch& dispatch) {
 
 void SiteCluster::evict(const std::vector<Eviction>& evictions) {
   apply(Role::kScheduler, "s", Dispatches{state_.scheduler().epoch, {}, evictions});
-  for (const Eviction& one : evictions)
-    decisions_.emplace(now_ms_, absl::StrCat("job ", one.for_job, " preempts job ", one.job));
 }
 
 void SiteCluster::obey_stops() {
@@ -364,14 +369,12 @@ bool SiteCluster::run_pool(Exemptions* exemptions) {
                       "\n");
     apply(Role::kScheduler, "s", PoolControl{state_.scheduler().epoch, {change}});
   };
-  const sched::Bookings bookings = view_->pool_bookings();
   std::vector<InstanceChange> changes = sched::plan_pools(view_, now_ms_, options);
   if (absl::c_any_of(changes, [](const auto& one) { return one.action == InstanceAction::kStart; }))
     check_prices(Situation(state_, site_, line(), exemptions), changes, &findings_);
   for (InstanceChange& change : changes) {
     const bool starts = change.action == InstanceAction::kStart;
     if (starts) {
-      decisions_.emplace(now_ms_, absl::StrCat("host ", change.host, " starts"));
       change.key =
           key_prefix_of(state_.policies().at("pool " + change.pool).pool) + std::to_string(index_);
     }
@@ -388,15 +391,7 @@ bool SiteCluster::run_pool(Exemptions* exemptions) {
     change.action = InstanceAction::kGone;
     send(change);
   }
-  if (trace_ != nullptr && bookings != view_->pool_bookings()) {
-    absl::StrAppend(trace_, "booked:");
-    for (const auto& [job, booking] : view_->pool_bookings()) {
-      absl::StrAppend(trace_, " job ", job, booking.waits_for_ends ? " after ends on" : " on");
-      for (const auto& [host, tasks] : booking.hosts) absl::StrAppend(trace_, " ", host);
-    }
-    absl::StrAppend(trace_, "\n");
-  }
-  return !changes.empty() || bookings != view_->pool_bookings();
+  return !changes.empty();
 }
 
 void SiteCluster::publish_reasons() {
@@ -411,40 +406,34 @@ void SiteCluster::publish_reasons() {
 }
 
 std::vector<LineEntry> SiteCluster::line() {
-  view_->set_now(now_ms_);  // as a round does; a host that has joined can enlarge a running job
-  view_->release_parked(now_ms_);
+  std::map<sched::Member, double> charges;
+  if (is_in_pass()) {
+    charges = pass_->state()->walk.ranking().charges();
+  } else {
+    view_->set_now(now_ms_);  // as a pass does; a host that has joined can enlarge a running job
+    view_->release_parked(now_ms_);
+  }
   std::vector<LineEntry> entries;
-  for (const sched::InLine& job :
-       sched::first_in_line(*view_, now_ms_, SIZE_MAX, view_->sweep().charges))
+  for (const sched::InLine& job : sched::first_in_line(*view_, now_ms_, SIZE_MAX, charges))
     entries.push_back({job.id, view_->name(job.key->queue)});
   return entries;
 }
 
 std::vector<LineEntry> SiteCluster::in_order_of_turns(std::vector<LineEntry> line) const {
-  const sched::Sweep& sweep = view_->sweep();
+  if (!is_in_pass()) return line;
+  sched::PassState& pass = *pass_->state();
   // With weights, a start also frees the jobs that stayed behind its QOS.
-  const bool is_reordered = !sweep.charges.empty() || site_.order.has_weights();
-  if (!is_reordered || sweep.news != view_->news()) return line;
-  std::map<std::pair<JobId, std::string>, size_t> places;
-  for (const auto& [job, place] : sweep.places)
-    places[{job.first, view_->name(job.second)}] = place;
-  const auto place_of = [&places](const LineEntry& entry) {
-    const auto place = places.find({entry.id, entry.queue});
-    return place == places.end() ? SIZE_MAX : place->second;
+  if (pass.walk.ranking().charges().empty() && !site_.order.has_weights()) return line;
+  const auto turn_of = [&](const LineEntry& entry) {
+    sched::Turn turn = SIZE_MAX;
+    for (const sched::Claim* const claim : pass.claims.of(entry.id)) {
+      if (view_->name(claim->queue) == entry.queue) turn = std::min(turn, claim->turn);
+    }
+    return turn;
   };
   absl::c_stable_sort(
-      line, [&](const LineEntry& a, const LineEntry& b) { return place_of(a) < place_of(b); });
+      line, [&](const LineEntry& a, const LineEntry& b) { return turn_of(a) < turn_of(b); });
   return line;
-}
-
-bool SiteCluster::has_passed(const LineEntry& job) const {
-  using Outcome = sched::Sweep::Outcome;
-  const auto& turns = view_->sweep().visited;
-  return absl::c_any_of(view_->queues(), [&](const auto& queue) {
-    const auto turn = turns.find({job.id, queue.first});
-    return view_->name(queue.first) == job.queue && turn != turns.end() &&
-           (turn->second == Outcome::kPassed || turn->second == Outcome::kDeferred);
-  });
 }
 
 sched::EstimateLimits SiteCluster::estimate_limits() const {

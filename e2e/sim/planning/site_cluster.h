@@ -14,9 +14,9 @@
 #include "e2e/sim/planning/bills.h"
 #include "e2e/sim/planning/places.h"
 #include "e2e/sim/planning/situation.h"
-#include "scheduler/pipeline/decision.h"
+#include "scheduler/pipeline/shared_view.h"
 #include "scheduler/policy/explain/outlook.h"
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/pass/pass.h"
 
 namespace xce::planning {
 
@@ -31,29 +31,28 @@ class SiteCluster {
   // Whether jobs are still to be submitted, released or changed.
   bool has_arrivals() const;
 
-  // The scheduler's decisions. Each of the first two must be carried out before the next.
-  sched::RoundResult run_round();
+  // One step of a pass, which has at most one decision. The view gets the events only when that pass
+  // has ended.
+  sched::Plan step();
   bool start(const Dispatch& dispatch);  // false: the state machine has refused it
   // Whether a budget has been charged for a host's boot since the round. The state machine then
   // refuses the round's further starts under it, and the scheduler decides again.
   bool is_round_outdated() const;
   // Takes back the starts from `first` on, and the preemptions.
-  void withdraw(const sched::RoundResult& round, size_t first);
+  void withdraw(const sched::Plan& round, size_t first);
   void evict(const std::vector<Eviction>& evictions);
   bool end_due_jobs();  // true: some have ended
-  void end_sweep();
-  bool is_sweep_paused() const { return view_->sweep().is_open; }
+  void stop_pass();
+  bool is_in_pass() const { return pass_ != nullptr; }
   // The preemptions on which the scheduler counts, but which it has not sent yet.
-  const std::vector<Eviction>& held_evictions() const { return view_->sweep().held_evictions; }
-  // With conservative backfill, what was set aside just before the last start.
+  std::vector<Eviction> held_evictions() const;
+  // With conservative backfill, what was set aside for other jobs at the last start.
   const Places& places() const { return places_; }
   bool run_pool(Exemptions* exemptions = nullptr);  // true: it has changed something
   void publish_reasons();
-  std::vector<LineEntry> line();  // with the charges for the starts of a paused sweep
+  std::vector<LineEntry> line();  // with the charges for the starts of the present pass
   // Those charges do not take back the turns that other jobs have had, so these jobs come first.
   std::vector<LineEntry> in_order_of_turns(std::vector<LineEntry> line) const;
-  // Whether a paused sweep has refused the job, or left it to the shortest-first backfill.
-  bool has_passed(const LineEntry& job) const;
   std::map<JobId, int64_t> estimates();
   // The answer of `xce why` about a job's ID or a submission, without the ID.
   std::string why(const std::string& subject);
@@ -61,9 +60,6 @@ class SiteCluster {
   // When a running job ends, unless it is stopped.
   int64_t end_ms_of(JobId id) const { return runs_.at(id).end_ms; }
   double fair_share_usage(const std::string& user) const;
-  // Each start, preemption and new host, by its time.
-  const std::multiset<std::pair<int64_t, std::string>>& decisions() const { return decisions_; }
-
   const state::State& state() const { return state_; }
   int64_t now_ms() const { return now_ms_; }
 
@@ -74,6 +70,7 @@ class SiteCluster {
   };
 
   Result apply(Role role, const std::string& name, Op op, const JobSpec* owner = nullptr);
+  void take_inbox();
   void take(const Event& event);
   void join(const HostAttrs& host, const std::string& instance_key);
   void report(NotifyKind kind, JobId id, JobState outcome);
@@ -91,7 +88,9 @@ class SiteCluster {
   state::State state_;
   std::unique_ptr<sched::SharedView> shared_;
   sched::View* view_ = nullptr;  // in `shared_`
-  sched::RoundLimits limits_;
+  sched::PassOptions limits_;
+  std::unique_ptr<sched::Pass> pass_;
+  std::vector<Event> inbox_;  // during that pass
   Index index_ = 0, round_index_ = 0;
   int64_t now_ms_ = kBeginningMs - kTickMs;
   std::vector<JobId> ids_;           // by place in Site::jobs; 0: it was refused
@@ -99,7 +98,6 @@ class SiteCluster {
   std::map<JobId, Run> runs_;
   Places places_;
   std::map<std::string, int64_t> boots_ms_;
-  std::multiset<std::pair<int64_t, std::string>> decisions_;
 };
 
 }  // namespace xce::planning

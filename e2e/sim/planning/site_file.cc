@@ -34,7 +34,7 @@ void each_member(const T& of, const Visit& visit) {
 #define XCE_MEMBER(name) visit(#name, of.name)
   if constexpr (std::is_same_v<T, Site>) {
     visit("", of.order);
-    XCE_MEMBER(restart_ms), XCE_MEMBER(interrupts_sweeps), XCE_MEMBER(has_tight_bounds);
+    XCE_MEMBER(restart_ms), XCE_MEMBER(interrupts_passes);
     XCE_MEMBER(awaits_rounds), XCE_MEMBER(is_large), XCE_MEMBER(is_predictable);
     XCE_MEMBER(reverses_hosts), XCE_MEMBER(has_dry_runs), XCE_MEMBER(follows_suggestions);
   } else if constexpr (std::is_same_v<T, SiteOrder>) {

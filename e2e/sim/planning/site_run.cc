@@ -16,7 +16,6 @@
 #include "e2e/sim/planning/conservative_checks.h"
 #include "e2e/sim/planning/host_checks.h"
 #include "e2e/sim/planning/order_checks.h"
-#include "e2e/sim/planning/passed_jobs.h"
 #include "e2e/sim/planning/pool_checks.h"
 #include "e2e/sim/planning/preemption_checks.h"
 #include "e2e/sim/planning/promise_checks.h"
@@ -30,7 +29,7 @@
 namespace xce::planning {
 namespace {
 
-constexpr int kMostSweeps = 200, kMostRounds = 20'000;  // within one tick
+constexpr int kMostPasses = 200, kMostRounds = 20'000;  // within one tick
 constexpr int64_t kQuietMs = 400'000;  // without a running job, after which a run ends
 constexpr int64_t kLongestRunMs = 86'400'000;
 
@@ -129,23 +128,23 @@ class SiteRun {
   }
 
   bool settle() {
-    bool has_evicted = false;
-    for (int rounds = 0, sweeps = 0; rounds < kMostRounds && sweeps < kMostSweeps; ++rounds) {
+    bool has_evicted = false, has_decided = false;
+    for (int rounds = 0, passes = 0; rounds < kMostRounds && passes < kMostPasses; ++rounds) {
       const Outset outset = checks_ ? read_outset() : Outset();
-      const sched::RoundResult round = cluster_.run_round();
+      const sched::Plan round = cluster_.step();
       if (checks_) check_decision(outset, round);
       if (!carry_out(round)) return false;
       take_findings();
-      if (site_.outdates_sweeps) passed_.note(outset.line, cluster_);
-      const bool is_paused = cluster_.is_sweep_paused();
-      if (!is_paused) bills_.end_sweep();
-      sweeps += is_paused ? 0 : 1;
+      if (site_.interrupts_passes && !awaits_rounds(site_) && round.has_decisions()) {
+        cluster_.stop_pass();
+      }
       has_evicted = has_evicted || !round.evictions.empty();
-      const bool goes_on = round.more || round.is_unfinished || !round.dispatches.empty() ||
-                           !round.evictions.empty();
-      if (awaits_rounds(site_) ? goes_on || cluster_.end_due_jobs()
-                               : is_paused && !site_.interrupts_sweeps)
-        continue;
+      has_decided = has_decided || round.more || round.has_decisions();
+      if (cluster_.is_in_pass()) continue;
+      bills_.end_pass();
+      ++passes;
+      const bool goes_on = std::exchange(has_decided, false);
+      if (awaits_rounds(site_) && (goes_on || cluster_.end_due_jobs())) continue;
       if (std::exchange(has_evicted, false)) cluster_.end_due_jobs();
       if (!cluster_.run_pool(&result_.exemptions) && !goes_on) return true;
     }
@@ -155,14 +154,11 @@ class SiteRun {
   Outset read_outset() {
     std::vector<LineEntry> line = cluster_.line();
     std::vector<LineEntry> turns = cluster_.in_order_of_turns(line);
-    if (passed_.keep_behind(&turns)) {
-      ++result_.exemptions[static_cast<size_t>(Exemption::kOutdatedSweep)];
-    }
     return {line, turns, cluster_.held_evictions()};
   }
 
   // False: a start was refused.
-  bool carry_out(const sched::RoundResult& round) {
+  bool carry_out(const sched::Plan& round) {
     size_t sent = 0;
     for (; sent < round.dispatches.size() && !cluster_.is_round_outdated(); ++sent) {
       ++result_.starts;
@@ -177,15 +173,16 @@ class SiteRun {
       result_.preemptions += round.evictions.size();
       cluster_.evict(round.evictions);
     }
-    // A whole round decides again after such a charge, so a paused one does too.
-    if (cluster_.is_round_outdated()) cluster_.end_sweep();
+    // The scheduler decides again after such a charge.
+    if (cluster_.is_round_outdated()) cluster_.stop_pass();
     return true;
   }
 
   // The round has started one job, or preempted for one, or neither.
-  void check_decision(const Outset& outset, const sched::RoundResult& round) {
+  void check_decision(const Outset& outset, const sched::Plan& round) {
     std::vector<Eviction> decided;
-    for (const std::vector<Eviction>* const some : {&round.evictions, &cluster_.held_evictions()}) {
+    const std::vector<Eviction> now_held = cluster_.held_evictions();
+    for (const std::vector<Eviction>* const some : {&round.evictions, &now_held}) {
       absl::c_copy_if(*some, std::back_inserter(decided), [&](const Eviction& one) {
         return absl::c_none_of(outset.held, [&](const auto& held) { return held.job == one.job; });
       });
@@ -318,7 +315,6 @@ class SiteRun {
   PreemptionChecks preemptions_{&found_};
   LatestStarts latest_starts_;
   KeptPools kept_pools_;
-  PassedJobs passed_;
   Bills bills_;
   std::set<std::string> kinds_;
   bool has_estimated_ = false, has_asked_why_ = false;

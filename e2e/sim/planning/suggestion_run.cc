@@ -37,8 +37,11 @@ JobControl modification(JobId id, const std::string& option, const std::string& 
 void start_jobs(SiteCluster* cluster) {
   for (bool more = true; more;) {
     more = false;
-    for (const Dispatch& dispatch : cluster->run_round().dispatches)
-      more = cluster->start(dispatch) || more;
+    do {
+      for (const Dispatch& dispatch : cluster->step().dispatches) {
+        more = cluster->start(dispatch) || more;
+      }
+    } while (cluster->is_in_pass());
   }
 }
 

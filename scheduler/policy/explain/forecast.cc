@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "scheduler/policy/round/order.h"
+#include "scheduler/policy/order/order.h"
 
 namespace xce::sched {
 namespace {

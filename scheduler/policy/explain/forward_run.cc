@@ -6,9 +6,9 @@
 #include <string>
 #include <utility>
 
-#include "scheduler/policy/round/expedite.h"
-#include "scheduler/policy/round/rights.h"
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/pass/expedite.h"
+#include "scheduler/policy/pass/pass.h"
+#include "scheduler/policy/preempt/rights.h"
 #include "scheduler/policy/view/restart_delay.h"
 
 namespace xce::sched {
@@ -87,6 +87,7 @@ PlannedStart ForwardRun::confirm_start(JobId id) {
     job->state = JobState::kRunning;
     job->attempt = job->planned->attempt;
     job->allocs = job->planned->allocs;
+    if (job->planned->time_limit_s != 0) job->key.time_limit_s = job->planned->time_limit_s;
     job->planned.reset();
     job->key.other_queue = false;
     job->running_ms = job->start_ms;
@@ -219,17 +220,15 @@ int64_t ForwardRun::next_reordering_ms() {
 void ForwardRun::run(int64_t until_ms, const std::function<bool(PlannedStart)>& each) {
   size_t reordering_work = 0;
   bool has_settled = true;
-  std::vector<JobId> started;  // since the rounds last settled
   while (now_ms_ < until_ms && work_ < limits_.max_work && view_.waiting() != 0) {
     view_.set_now(now_ms_);
     // Rounds follow each other faster than victims can leave.
     if (has_settled) end_due_jobs();
     end_past_reservations();
-    const RoundResult round = run_round(&view_, now_ms_, limits_.round);
+    const Plan round = run_pass(&view_, now_ms_, limits_.round);
     work_ += round.work + kLooksOfRound;
     for (const Dispatch& dispatch : round.dispatches) {
       quiet_steps_ = 0;
-      if (view_.rules().has_min_run_times()) started.push_back(dispatch.job);
       PlannedStart start = confirm_start(dispatch.job);
       // Nobody knows when the hosts join that a pool is starting for the job.
       const bool is_known = now_ms_ == first_ms_ || view_.starting_hosts(dispatch.job) == 0;
@@ -237,13 +236,8 @@ void ForwardRun::run(int64_t until_ms, const std::function<bool(PlannedStart)>& 
         return;
     }
     for (const Eviction& eviction : round.evictions) confirm_eviction(eviction.job);
-    has_settled =
-        !round.more && !round.is_unfinished && round.dispatches.empty() && round.evictions.empty();
+    has_settled = !round.more && !round.has_decisions();
     if (!has_settled) continue;
-    // Until their sweep has ended, their minimum run times have not begun.
-    for (const JobId id : std::exchange(started, {})) {
-      timers_ms_.insert(preemptible_ms(view_, *view_.find(id)));
-    }
     if (!ends_.empty() && ends_.begin()->first <= now_ms_) continue;
     if (quiet_steps_ != 0) reordering_work += round.work;
     if (++quiet_steps_ > kMostQuietSteps && ends_.empty()) return;

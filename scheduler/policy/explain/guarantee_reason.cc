@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "model/codes/order.h"
 #include "model/types/gpu_fractions.h"
-#include "scheduler/policy/round/guarantees.h"
+#include "scheduler/policy/order/guarantees.h"
 
 namespace xce::sched {
 namespace {

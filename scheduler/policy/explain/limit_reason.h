@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "model/types/coded_text.h"
-#include "scheduler/policy/round/candidate.h"
+#include "scheduler/policy/claims/candidate.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "scheduler/policy/round/order.h"
+#include "scheduler/policy/order/order.h"
 
 namespace xce::sched {
 namespace {

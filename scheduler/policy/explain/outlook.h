@@ -8,13 +8,13 @@
 #include <set>
 #include <utility>
 
-#include "scheduler/policy/round/round_limits.h"
+#include "scheduler/policy/pass/pass_options.h"
 #include "scheduler/policy/view/snapshot.h"
 
 namespace xce::sched {
 
 struct EstimateLimits {
-  RoundLimits round;
+  PassOptions round;
   size_t max_records = 5000;    // of ready jobs in their order, and again of the other waiting jobs
   size_t max_work = 3'000'000;  // of one run, in looks at a host
   int64_t unknown_run_ms = 3'600'000;

@@ -10,7 +10,7 @@
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/pool_spending.h"
 #include "scheduler/policy/explain/limit_reason.h"
-#include "scheduler/policy/round/pool_money.h"
+#include "scheduler/policy/limits/pool_money.h"
 #include "scheduler/policy/view/part_queues.h"
 
 namespace xce::sched {

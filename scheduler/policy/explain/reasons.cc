@@ -25,10 +25,11 @@
 #include "scheduler/policy/explain/rack_reason.h"
 #include "scheduler/policy/hosts/host_profile.h"
 #include "scheduler/policy/hosts/unreserved_cpus.h"
+#include "scheduler/policy/limits/idle_cluster.h"
+#include "scheduler/policy/limits/pool_money.h"
+#include "scheduler/policy/pass/pass.h"
+#include "scheduler/policy/pass/trial.h"
 #include "scheduler/policy/placement/selector.h"
-#include "scheduler/policy/round/idle_cluster.h"
-#include "scheduler/policy/round/pool_money.h"
-#include "scheduler/policy/round/round.h"
 
 namespace xce::sched {
 namespace {
@@ -346,9 +347,9 @@ std::string latest_start_words(const View& view, const ClassKey& key, int64_t pr
 }
 
 // Collects the changes of one pass.
-class Pass {
+class Collector {
  public:
-  Pass(View* view, int64_t now_ms, const ReasonLimits& limits)
+  Collector(View* view, int64_t now_ms, const ReasonLimits& limits)
       : view_(*view), now_ms_(now_ms), limits_(limits) {}
 
   bool full() const { return items_.size() >= limits_.max_items; }
@@ -398,13 +399,13 @@ class Pass {
   }
 
   void in_line() {
-    RoundLimits round;
-    round.backfill = limits_.backfill;
-    round.max_looks = limits_.max_looks;
-    round.max_offers /= 4;
+    PassOptions options;
+    options.backfill = limits_.backfill;
+    refusals_ = find_refusals(&view_, now_ms_, options, limits_.max_jobs);
     const size_t first_worded = std::exchange(view_.next_worded(), 0);
     size_t place = 0;
     const auto each = [&](const JobClass& cls, JobId id, const Refusal& refusal) {
+      if (!cls.waiting.contains(id)) return true;  // earlier tasks of its record can start
       may_be_passed_ = may_be_passed_ || (!has_first_in_line_ && goes_first(*cls.key, refusal));
       if (cls.key->other_queue) {
         const bool is_skipped = refusal.rule == Refusal::kLimit || refusal.rule == Refusal::kKeptLimit;
@@ -425,7 +426,9 @@ class Pass {
       }
       return jobs_ < limits_.max_jobs;
     };
-    judge_waiting(&view_, now_ms_, round, each, &promised_ms_);
+    for (const Plan::Refused& refused : refusals_.classes) {
+      if (!each(*refused.cls, refused.job, refused.refusal)) break;
+    }
   }
 
   void far_behind() {
@@ -446,9 +449,13 @@ class Pass {
   }
 
  private:
-  // Whether the job waits for licenses, or for the hosts that its limits cover.
+  // Whether the job may take hosts first, once it has licenses, its limits or its reservation.
   bool goes_first(const ClassKey& key, const Refusal& refusal) {
-    if (refusal.rule == Refusal::kLicenses || refusal.rule == Refusal::kKeptLicenses) return true;
+    if (refusal.rule == Refusal::kLicenses || refusal.rule == Refusal::kKeptLicenses ||
+        refusal.rule == Refusal::kKeptLimit || refusal.limit.passes_with_time() ||
+        refusal.limit.why == Why::kReservation) {
+      return true;
+    }
     if (refusal.rule != Refusal::kLimit || limit_of(view_, key)) return false;
     looks_ += view_.hosts().hosts().size();
     return !limit_if_idle(view_, key, view_.where(key));
@@ -488,7 +495,8 @@ class Pass {
       Reason first = reason;
       ahead_in_other_queues_.erase(head);
       if (refusal.rule == Refusal::kHosts && !may_be_passed_ && ahead_in_other_queues_.empty())
-        first.words = with_remark(first.words, latest_start_words(view_, key, promised_ms_(head)));
+        first.words = with_remark(first.words,
+                                  latest_start_words(view_, key, refusals_.latest_starts_ms[head]));
       first = with_starting_hosts(view_, head, first);
       if (!offer(head, first, is_about_pools(first))) return false;
     }
@@ -506,7 +514,7 @@ class Pass {
   View& view_;
   const int64_t now_ms_;
   const ReasonLimits& limits_;
-  PromisedStart promised_ms_;
+  Refusals refusals_;
   std::map<NameId, QueueFront> fronts_;
   bool has_first_in_line_ = false;
   bool may_be_passed_ = false;  // by an earlier job, see goes_first()
@@ -779,12 +787,12 @@ Reason explain_unready(const View& view, const JobRecord& job) {
 std::vector<PendReason> collect_reasons(View* view, int64_t now_ms, const ReasonLimits& limits,
                                         bool* more) {
   view->set_now(now_ms);
-  Pass pass(view, now_ms, limits);
-  pass.unready();
-  if (!pass.full()) pass.in_line();
-  if (!pass.full()) pass.far_behind();
-  if (more != nullptr) *more = pass.full();
-  return pass.take();
+  Collector collector(view, now_ms, limits);
+  collector.unready();
+  if (!collector.full()) collector.in_line();
+  if (!collector.full()) collector.far_behind();
+  if (more != nullptr) *more = collector.full();
+  return collector.take();
 }
 
 }  // namespace xce::sched

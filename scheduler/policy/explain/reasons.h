@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "model/types/command.h"
-#include "scheduler/policy/round/candidate.h"
-#include "scheduler/policy/round/round_limits.h"
+#include "scheduler/policy/claims/candidate.h"
+#include "scheduler/policy/pass/pass_options.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {
@@ -30,7 +30,7 @@ struct ReasonLimits {
   int64_t repeat_ms = 10'000;  // between words for the same reason of one job
   int64_t settle_ms = 2'000;   // a job far behind is told only when it has waited this long
   size_t max_looks = 150'000;  // at hosts, for the words of one pass; the next pass continues there
-  Backfill backfill = RoundLimits().backfill;
+  Backfill backfill = PassOptions().backfill;
   bool end_hopeless = true;    // jobs whose dependencies can never be met are ended, unless they
                                // say otherwise themselves
   // Held and blocked jobs that one pass examines. Each costs about a microsecond.
@@ -51,7 +51,7 @@ std::string utc_words(int64_t time_ms, int64_t now_ms);
 // Why a held, blocked or refused job waits.
 Reason explain_unready(const View& view, const JobRecord& job);
 
-// Reasons that changed since they were last told, marked in the view as told. Call after run_round.
+// Reasons that changed since they were last told, marked in the view as told. Call after a pass.
 // `more` (may be null) says that max_items cut the list short.
 std::vector<PendReason> collect_reasons(View* view, int64_t now_ms, const ReasonLimits& limits,
                                         bool* more);

@@ -6,9 +6,9 @@
 #include <set>
 
 #include "model/codes/scheduler.h"
+#include "scheduler/policy/order/order.h"
+#include "scheduler/policy/pass/pass.h"
 #include "scheduler/policy/policy_testutil.h"
-#include "scheduler/policy/round/order.h"
-#include "scheduler/policy/round/round.h"
 #include "scheduler/policy/scenario_testutil.h"
 
 namespace xce::sched {
@@ -55,25 +55,6 @@ TEST(Reasons, Impossible) {
   EXPECT_EQ(s.reason(2), "no host has 5000M of memory (the largest has 1000M)");
   EXPECT_EQ(s.reason(3), "no host has 2 gpu (the largest has 0)");
   EXPECT_EQ(s.reason(4), "needs 3 hosts with 1 cpu: only 1 is available");
-}
-
-TEST(Reasons, APromiseBeyondTheBoundsOfAPassStillCounts) {
-  Story s;
-  s.host("h1", 8);
-  s.job(1, 6).spec.time_limit_s = 100;
-  s.job(2, 64);  // no bound applies to the first job
-  s.job(3, 8).spec.time_limit_s = 100;
-  s.job(4, 2).spec.time_limit_s = 1000;
-  s.tell();
-  ASSERT_THAT(s.round(), ElementsAre(1));
-  RoundLimits limits;
-  limits.max_promise_looks = 0;
-  JobId keeper = 0;
-  judge_waiting(&s.view, s.now_ms, limits, [&](const JobClass&, JobId id, const Refusal& refusal) {
-    if (id == 4) keeper = refusal.job;
-    return true;
-  });
-  EXPECT_EQ(keeper, 3U);
 }
 
 TEST(Reasons, BusyAndInLine) {

@@ -11,7 +11,7 @@
 #include "model/fit/memory_per_cpu.h"
 #include "model/types/gpu_fractions.h"
 #include "scheduler/policy/explain/queue_choice.h"
-#include "scheduler/policy/round/quotas.h"
+#include "scheduler/policy/limits/quotas.h"
 
 namespace xce::sched {
 namespace {

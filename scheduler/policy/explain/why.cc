@@ -8,7 +8,8 @@
 #include "model/codes/scheduler.h"
 #include "scheduler/policy/explain/guarantee_reason.h"
 #include "scheduler/policy/explain/pool_reason.h"
-#include "scheduler/policy/round/round.h"
+#include "scheduler/policy/pass/pass.h"
+#include "scheduler/policy/pass/trial.h"
 
 namespace xce::sched {
 namespace {
@@ -17,13 +18,12 @@ namespace {
 std::map<NameId, Refusal> refusals_of(Forecast* forecast, const JobRecord& job) {
   std::map<NameId, Refusal> refusals;
   if (job.place != Place::kReady) return refusals;
-  const size_t queues = job.queue_keys ? job.queue_keys->size() : 1;
   View& view = forecast->view();
-  judge_waiting(&view, view.now_ms(), forecast->limits().round,
-                [&](const JobClass& cls, JobId, const Refusal& refusal) {
-                  if (cls.waiting.contains(job.id)) refusals.emplace(cls.key->queue, refusal);
-                  return refusals.size() < queues;
-                });
+  const JobId id = job.id;
+  const Refusals all = find_refusals(&view, view.now_ms(), forecast->limits().round, SIZE_MAX);
+  for (const Plan::Refused& each : all.classes) {
+    if (each.cls->waiting.contains(id)) refusals.emplace(each.cls->key->queue, each.refusal);
+  }
   return refusals;
 }
 

@@ -13,8 +13,8 @@ class SlotSearch {
   SlotSearch(const Future& future, const Demand& asks, const Where& where, int64_t duration_ms)
       : future_(future), asks_(asks), where_(where), duration_ms_(duration_ms) {}
 
-  Plan::Slot run() const {
-    Plan::Slot found = asks_.shape() != nullptr ? first_planned() : first_equal();
+  Timeline::Slot run() const {
+    Timeline::Slot found = asks_.shape() != nullptr ? first_planned() : first_equal();
     if (asks_.shape() == nullptr && is_taken_by_then(found)) found = first_planned();
     if (found.starts_ms == kNever &&
         !has_gap(needs_on({found.hosts, 0, found.vacated}, asks_), future_.now_ms, duration_ms_)) {
@@ -29,12 +29,12 @@ class SlotSearch {
     if (free_ms <= found.starts_ms) return found;
     found.starts_ms = free_ms;
     if (!is_taken_by_then(found)) return found;
-    Plan::Slot other = plan().find(asks_, where_, duration_ms_, free_ms);
+    Timeline::Slot other = plan().find(asks_, where_, duration_ms_, free_ms);
     return other.starts_ms != kNever ? other : found;
   }
 
  private:
-  Plan plan() const { return Plan(future_, asks_.racks.exclusive ? Where() : where_); }
+  Timeline plan() const { return Timeline(future_, asks_.racks.exclusive ? Where() : where_); }
 
   Offer offer_of(const HostSlot& host, const Need& need) const {
     if (!host.could_fit(need)) return {};
@@ -49,25 +49,25 @@ class SlotSearch {
   }
 
   // The hosts that are free first. Those that are free at an unknown time come last.
-  Plan::Slot first_equal() const {
+  Timeline::Slot first_equal() const {
     const auto offer = [this](const HostSlot& host, const Demand& part) {
       return offer_of(host, part.need);
     };
     const auto not_before = [&](int64_t time_ms) {
       Selection first = select_hosts(asks_, where_, each_host(future_.pool, time_ms, offer));
       const int64_t start_ms = first.hosts.empty() ? kNever : later(future_.now_ms, first.cost);
-      return Plan::Slot{std::max(start_ms, time_ms), std::move(first.hosts),
-                        std::move(first.vacated)};
+      return Timeline::Slot{std::max(start_ms, time_ms), std::move(first.hosts),
+                            std::move(first.vacated)};
     };
-    Plan::Slot slot = not_before(future_.now_ms);
+    Timeline::Slot slot = not_before(future_.now_ms);
     const int64_t relaxed_ms = asks_.racks.max_racks_until_ms;
     if (relaxed_ms <= future_.now_ms || slot.starts_ms <= relaxed_ms) return slot;
-    Plan::Slot relaxed = not_before(relaxed_ms);
+    Timeline::Slot relaxed = not_before(relaxed_ms);
     return slot.hosts.empty() || relaxed.starts_ms < slot.starts_ms ? relaxed : slot;
   }
 
   // A host that is free early may be reserved or claimed by the time the last one is free.
-  bool is_taken_by_then(const Plan::Slot& slot) const {
+  bool is_taken_by_then(const Timeline::Slot& slot) const {
     if (slot.starts_ms == kNever) return false;
     const auto is_taken = [&](const HostSlot* host, const Need& need) {
       const auto claimed = future_.claimed.find(host);
@@ -82,8 +82,8 @@ class SlotSearch {
                        [&](const HostSlot* host) { return is_taken(host, asks_.vacancy()); });
   }
 
-  Plan::Slot first_planned() const {
-    Plan::Slot slot = plan().find_hosts(asks_, where_, duration_ms_, future_.now_ms);
+  Timeline::Slot first_planned() const {
+    Timeline::Slot slot = plan().find_hosts(asks_, where_, duration_ms_, future_.now_ms);
     if (slot.starts_ms != kNever) return slot;
     Selection idle = select_hosts(asks_, where_, idle_hosts(future_.pool));
     return {kNever, std::move(idle.hosts), std::move(idle.vacated)};
@@ -97,8 +97,8 @@ class SlotSearch {
 
 }  // namespace
 
-Plan::Slot first_slot(const Future& future, const Demand& asks, const Where& where,
-                      int64_t duration_ms) {
+Timeline::Slot first_slot(const Future& future, const Demand& asks, const Where& where,
+                          int64_t duration_ms) {
   return SlotSearch(future, asks, where, duration_ms).run();
 }
 

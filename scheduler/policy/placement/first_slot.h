@@ -1,18 +1,18 @@
-// The first time at which one job has room, without a Plan of all hosts where that is possible.
+// The first time at which one job has room, without a Timeline of all hosts where that is possible.
 // PURE.
 #ifndef XCE_SCHEDULER_POLICY_PLACEMENT_FIRST_SLOT_H_
 #define XCE_SCHEDULER_POLICY_PLACEMENT_FIRST_SLOT_H_
 
 #include <cstdint>
 
-#include "scheduler/policy/placement/plan.h"
+#include "scheduler/policy/placement/timeline.h"
 
 namespace xce::sched {
 
-// As Plan::find(). If jobs without a time limit are in the way, the slot has hosts but no time. It
+// As Timeline::find(). If jobs without a time limit are in the way, the slot has hosts but no time. It
 // has none if they can never run the job, or if nobody knows when its licenses are given back.
-Plan::Slot first_slot(const Future& future, const Demand& asks, const Where& where,
-                      int64_t duration_ms);
+Timeline::Slot first_slot(const Future& future, const Demand& asks, const Where& where,
+                          int64_t duration_ms);
 
 }  // namespace xce::sched
 

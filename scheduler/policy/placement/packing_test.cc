@@ -113,7 +113,7 @@ class OnGpus : public testing::TestWithParam<Backfill> {
   }
 
   GpuCluster c;
-  RoundLimits limits;
+  PassOptions limits;
   std::mt19937 random{1};
 };
 

@@ -186,7 +186,7 @@ class InRacks : public testing::TestWithParam<Backfill> {
   InRacks() { limits.backfill = GetParam(); }
 
   RackedCluster c;
-  RoundLimits limits;
+  PassOptions limits;
 };
 
 TEST_P(InRacks, AJobStartsIfAnyPlacementMeetsItsRulesAndGetsTheTightest) {
@@ -265,7 +265,7 @@ TEST_P(InRacks, PreemptionMakesRoomThatTheJobCanUse) {
     for (auto& [id, job] : cluster.jobs) job.spec.queue = "low";
     cluster.tell();
     cluster.submit(1, test.hosts, test.options);
-    const RoundResult result = run_round(&cluster.view, cluster.now_ms, limits);
+    const Plan result = run_pass(&cluster.view, cluster.now_ms, limits);
     if (result.evictions.empty()) continue;
     ++preempted;
     ASSERT_FALSE(test.tightest());

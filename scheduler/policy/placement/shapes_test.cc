@@ -116,7 +116,7 @@ TEST(Shapes, WhatCanNeverFitSaysSoAndHoldsUpNobody) {
 TEST(Shapes, ALargeJobIsPromisedItsStart) {
   for (const Backfill backfill : {Backfill::kEasy, Backfill::kConservative}) {
     Story s;
-    RoundLimits limits;
+    PassOptions limits;
     limits.backfill = backfill;
     s.host("h1", 8);
     s.host("h2", 8);

@@ -117,7 +117,7 @@ TEST(FairShareRound, ARefusedStartCostsNothing) {
   s.host("h1", 1);
   job_of(&s, 1, "ann");
   s.tell();
-  ASSERT_EQ(run_round(&s.view, s.now_ms).dispatches.size(), 1u);
+  ASSERT_EQ(run_pass(&s.view, s.now_ms).dispatches.size(), 1u);
   s.now_ms += 5000;
   s.view.roll_back(1, 1, 0);
   EXPECT_EQ(s.view.usage_of("ann", s.now_ms), 0);

@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "scheduler/policy/order/order.h"
 #include "scheduler/policy/policy_testutil.h"
-#include "scheduler/policy/round/order.h"
 
 namespace xce::sched {
 namespace {

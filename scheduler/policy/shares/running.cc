@@ -46,15 +46,22 @@ uint64_t Use::distinct_hosts_with(const JobUse& job) const {
                        [this](const std::string& name) { return jobs_by_host.count(name) == 0; });
 }
 
-void Running::subtract(const Holder& holder, const JobUse& job) {
-  const auto it = held_.find(holder);
-  if (it == held_.end()) return;
-  it->second.subtract(job);
-  if (it->second.jobs == 0) held_.erase(it);
+void Running::add(const Holder& holder, JobId id, const JobUse& job, bool counts_hosts) {
+  Held& held = held_[holder];
+  held.use.add(job, counts_hosts);
+  held.jobs.insert(id);
 }
 
-const Use& Running::of(const Holder& holder) const {
-  static const auto* const kNothing = new Use;
+void Running::subtract(const Holder& holder, JobId id, const JobUse& job) {
+  const auto it = held_.find(holder);
+  if (it == held_.end()) return;
+  it->second.use.subtract(job);
+  it->second.jobs.erase(id);
+  if (it->second.use.jobs == 0) held_.erase(it);
+}
+
+const Running::Held& Running::held_by(const Holder& holder) const {
+  static const auto* const kNothing = new Held;
   const auto it = held_.find(holder);
   return it == held_.end() ? *kNothing : it->second;
 }

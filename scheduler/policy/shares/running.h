@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/container/btree_set.h"
 #include "model/accounting/budget.h"
 #include "model/accounting/quota.h"
 #include "scheduler/policy/shares/accounts.h"
@@ -48,15 +49,21 @@ struct Use : Sums {
 
 class Running {
  public:
-  void add(const Holder& holder, const JobUse& job, bool counts_hosts) {
-    held_[holder].add(job, counts_hosts);
-  }
-  void subtract(const Holder& holder, const JobUse& job);
-  const Use& of(const Holder& holder) const;
+  void add(const Holder& holder, JobId id, const JobUse& job, bool counts_hosts);
+  void subtract(const Holder& holder, JobId id, const JobUse& job);
+  const Use& of(const Holder& holder) const { return held_by(holder).use; }
+  const absl::btree_set<JobId>& jobs_of(const Holder& holder) const { return held_by(holder).jobs; }
   void clear() { held_.clear(); }
 
  private:
-  std::map<Holder, Use> held_;
+  struct Held {
+    Use use;
+    absl::btree_set<JobId> jobs;
+  };
+
+  const Held& held_by(const Holder& holder) const;
+
+  std::map<Holder, Held> held_;
 };
 
 }  // namespace xce::sched

@@ -36,7 +36,7 @@ TEST(ExpensiveRequests, AFeatureRuleIsEvaluatedOncePerKindOfHost) {
   JobId id = 0;
   for (const std::string& rule : wire::expensive_feature_rules(kLongestText)) {
     const auto ask = [&](JobOptions& o) { o.features = o.preferred_features = rule; };
-    EXPECT_LE(looks_to_judge(&story, ++id, ask), 2 * RoundLimits().max_looks) << id;
+    EXPECT_LE(looks_to_judge(&story, ++id, ask), 800'000U) << id;
   }
 }
 

@@ -22,10 +22,10 @@ uint64_t dominant_ppm(uint64_t cpus, uint64_t memory_mb, uint64_t gpu_ppm, const
       {share_ppm(cpus, total.cpus), share_ppm(memory_mb, total.memory_mb), in_gpus ? gpu_ppm : 0});
 }
 
-uint64_t share_ppm(const fit::HostNeed& need, const Amounts& total, bool only_gpus) {
+uint64_t share_ppm(const fit::HostNeed& need, const Amounts& total) {
   const uint64_t part_ppm = total.fraction_ppm_for(need);
   const uint64_t gpu_ppm = part_ppm != 0 ? part_ppm : gpus_in(need.gres) * kWholeDevicePpm;
-  if (only_gpus && gpu_ppm != 0 && !need.exclusive) return gpu_ppm;
+  if (gpu_ppm != 0 && !need.exclusive) return gpu_ppm;
   return dominant_ppm(need.exclusive ? total.cpus : need.cpus,
                       need.all_memory ? total.memory_mb : total.memory_mb_for(need), gpu_ppm, total,
                       uses_gpus(need));
@@ -116,11 +116,11 @@ uint64_t GuaranteedSizes::on_kind_ppm(const Demand& key, const Allowed& allowed,
                                : hosts;
     return std::max<uint64_t>(racks * (uses_gpus(key.need) ? gpus : cpus) * kWholeDevicePpm, 1);
   }
-  if (tasks <= hosts) return std::max<uint64_t>(hosts * share_ppm(key.need, total, only_gpus_), 1);
+  if (tasks <= hosts) return std::max<uint64_t>(hosts * share_ppm(key.need, total), 1);
   const auto each = static_cast<uint32_t>(tasks / hosts);
   const uint64_t larger = tasks % hosts;
-  return std::max<uint64_t>(larger * share_ppm(key.of(each + 1), total, only_gpus_) +
-                                (hosts - larger) * share_ppm(key.of(each), total, only_gpus_),
+  return std::max<uint64_t>(larger * share_ppm(key.of(each + 1), total) +
+                                (hosts - larger) * share_ppm(key.of(each), total),
                             1);
 }
 
@@ -148,7 +148,7 @@ uint64_t GuaranteedSizes::running_ppm(const ClassKey& key, const std::vector<All
   for (const Alloc& alloc : footprint) {
     const uint64_t gpu_ppm = gres_ppm_in(alloc.gres, "gpu");
     const auto host = hosts_.hosts().find(alloc.host);
-    if (only_gpus_ && in_gpus && gpu_ppm != 0) {
+    if (in_gpus && gpu_ppm != 0) {
       ppm += gpu_ppm;
     } else if (host != hosts_.hosts().end() && host->second.attrs != nullptr) {
       ppm += dominant_ppm(alloc.cpus, alloc.memory_mb, gpu_ppm, host->second.total, in_gpus);

@@ -1,8 +1,7 @@
 // What a job counts against a guarantee, in millionths of a CPU or GPU. PURE.
 //
-// On each host of its footprint, a job counts with its largest share of the CPUs, the memory or the
-// GPUs. A job with one GPU and all CPUs of a host therefore counts as all of that host's GPUs.
-// With OrderSettings::guarantees_count_only_gpus, a job with GPUs counts with only those.
+// A job with GPUs counts those of its footprint. Any other job counts, on each host, its larger
+// share of the CPUs or the memory.
 #ifndef XCE_SCHEDULER_POLICY_VIEW_GUARANTEED_SIZES_H_
 #define XCE_SCHEDULER_POLICY_VIEW_GUARANTEED_SIZES_H_
 
@@ -38,8 +37,6 @@ class GuaranteedSizes {
   // Both must outlive it.
   GuaranteedSizes(const SiteRules* rules, const HostPool* hosts) : rules_(*rules), hosts_(*hosts) {}
 
-  void set_only_gpus(bool only_gpus) { only_gpus_ = only_gpus; }
-
   // The most that a waiting job could get. UINT64_MAX if no host can run it.
   uint64_t waiting_ppm(const ClassKey& key) const { return largest_ppm(key, 0); }
   // Never more than that, or a job could lose the protection of its guarantee by starting.
@@ -61,7 +58,6 @@ class GuaranteedSizes {
 
   const SiteRules& rules_;
   const HostPool& hosts_;
-  bool only_gpus_ = false;
   // By queue, terms and part.
   mutable std::map<std::tuple<NameId, uint64_t, uint32_t>, Allowed> allowed_;
   mutable std::pair<uint64_t, Index> allowed_at_;  // HostPool::changes() and SiteRules::index()

@@ -20,7 +20,7 @@ auto scalars(const ClassKey& k) {
                   k.account, k.qos, k.need.tasks, k.need.all_memory, k.need.whole_host,
                   k.need.memory_per_cpu_mb, k.admin_time_limit, k.any_access, k.requeued.behind_job,
                   k.requeued.time_s, k.other_queue, k.late_s, k.default_time,
-                  k.need.tasks_per_share, k.need.default_memory);
+                  k.need.tasks_per_share, k.need.default_memory, k.min_time_s);
 }
 
 Position position_of(const ClassKey& key, JobId id) {
@@ -105,7 +105,7 @@ void JobIndex::remove(const ClassKey& key, JobId id) {
   emptied_.insert(cls.key);
 }
 
-void JobIndex::sweep() {
+void JobIndex::erase_empty_classes() {
   for (const ClassKey* const key : std::exchange(emptied_, {}))
     if (const auto it = classes_.find(*key); it->second.waiting.empty()) classes_.erase(it);
 }

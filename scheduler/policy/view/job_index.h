@@ -41,6 +41,7 @@ struct ClassKey : Demand {
   NameId queue = 0, qos = 0, user = 0, account = 0;
   int64_t negated_priority = 0;  // of the jobs, not of queue and QOS
   uint32_t time_limit_s = 0;     // 0: see default_time
+  uint32_t min_time_s = 0;       // to which backfill may lower that; 0: it may not
   uint32_t grace_s = 0;          // Recovery::grace_s
   JobId limited_array = 0;       // the array, if it has a limit of its own
   uint32_t array_limit = 0;
@@ -112,7 +113,7 @@ inline Line line_of(const ClassKey& key) {
   return {key.queue, key.qos, {key.user, key.account}, key.need.owner.reservation != 0};
 }
 
-// Bounds on all heads of a line, so that a round need not read each of them (round/ranking.h).
+// Bounds on all heads of a line, so that a round need not read each of them (order/ranking.h).
 struct LineBounds {
   std::pair<uint64_t, Index> made_at;  // HostPool::changes() and SiteRules::index()
   Head least, most;                    // each field on its own
@@ -125,9 +126,9 @@ struct LineBounds {
 class JobIndex {
  public:
   void add(const ClassKey& key, JobId id, const Waiter& waiter);
-  // A class that becomes empty stays valid until sweep(), so that a round can keep pointers to it.
+  // A class that becomes empty stays valid until erase_empty_classes(), so that a round can keep pointers to it.
   void remove(const ClassKey& key, JobId id);
-  void sweep();
+  void erase_empty_classes();
   struct Heads : absl::btree_map<Position, Head> {
     mutable std::optional<LineBounds> bounds;  // a cache, which is empty after a change
   };

@@ -89,6 +89,10 @@ ClassKey JobReader::class_of(const JobSpec& spec, bool heard) {
     key.need.owner.reservation = heard ? names_.intern(named) : names_.known(named);
   key.negated_priority = -static_cast<int64_t>(spec.priority);
   key.time_limit_s = spec.time_limit_s;
+  // A job with a deadline and no time limit has a minimum that its user has not chosen.
+  if (spec.options->min_time_s != 0 && (spec.time_limit_s != 0 || spec.options->deadline_ms == 0)) {
+    key.min_time_s = wording_of(spec).least_time_s;
+  }
   key.grace_s = spec.recovery->grace_s;
   key.any_access = needs_no_access(spec);
   return key;

@@ -284,8 +284,8 @@ void JobTable::follow_hosts() {
 
 // ---- decisions of this scheduler
 
-uint32_t JobTable::start_locally(JobId id, std::vector<Alloc> allocs, int64_t now_ms,
-                                 NameId queue) {
+uint32_t JobTable::start_locally(JobId id, std::vector<Alloc> allocs, int64_t now_ms, NameId queue,
+                                 uint32_t time_limit_s) {
   if (in_trial_) before_trial_starts_.push_back(jobs_.at(id));
   split_at(id + 1);
   JobRecord& record = jobs_.at(id);
@@ -294,6 +294,7 @@ uint32_t JobTable::start_locally(JobId id, std::vector<Alloc> allocs, int64_t no
   unplace(&record);
   const uint32_t attempt = record.attempt + 1;
   Dispatch dispatch{id, attempt, std::move(allocs), record.version + 1, rules_.index()};
+  dispatch.time_limit_s = time_limit_s;
   record.each_key([&](const ClassKey& key) {
     if (!key.other_queue || key.queue != queue) return;
     record.key = key;
@@ -380,7 +381,7 @@ void JobTable::expire_evictions(int64_t now_ms) {
 
 void JobTable::set_now(int64_t now_ms) {
   now_ms_ = now_ms;
-  waiting_.sweep();
+  waiting_.erase_empty_classes();
   if (!in_trial_) usage_.reprice(&jobs_, now_ms);
 }
 
@@ -414,7 +415,8 @@ void JobTable::forget_reason(JobId id) {
 // ---- places
 
 int64_t JobTable::latest_end_ms(const JobRecord& record) const {
-  const int64_t limit_s = rules_.time_limit_s(record.key);
+  const uint32_t lowered_s = record.planned ? record.planned->time_limit_s : 0;
+  const int64_t limit_s = lowered_s != 0 ? lowered_s : rules_.time_limit_s(record.key);
   int64_t stop_ms = limit_s > 0 && record.start_ms > 0 && !record.paused
                         ? record.start_ms + (limit_s + record.suspended_s) * 1000
                         : kNever;
@@ -435,8 +437,22 @@ void JobTable::hold(const JobRecord& record) {
     hosts_.hold(record.id, Hold{std::move(alloc), ends_ms, need.exclusive, need.owner,
                                 record.key.racks.exclusive, false, &record});
   }
-  if (const Need* licenses = record.key.licenses())
-    hosts_.hold(record.id, Hold{Alloc{"", 0, 0, licenses->gres}, ends_ms});
+  hold_licenses(record);
+}
+
+void JobTable::hold_licenses(const JobRecord& record) {
+  if (const Need* const licenses = record.key.licenses()) {
+    hosts_.hold(record.id, Hold{Alloc{"", 0, 0, licenses->gres}, latest_end_ms(record)});
+  }
+}
+
+void JobTable::set_counted(const JobRecord& record, bool is_counted) {
+  usage_.count(record, is_counted ? 1 : -1);
+  if (is_counted) {
+    hold_licenses(record);
+  } else if (record.key.licenses() != nullptr) {
+    hosts_.release("", record.id);
+  }
 }
 
 void JobTable::count_limit(JobRecord* record) {

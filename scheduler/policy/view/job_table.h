@@ -43,7 +43,8 @@ class JobTable : private DependencyTracker::Listener {
   void set_unknown(JobId id);
   void begin_retake();
   void end_retake();
-  uint32_t start_locally(JobId id, std::vector<Alloc> allocs, int64_t now_ms, NameId queue);
+  uint32_t start_locally(JobId id, std::vector<Alloc> allocs, int64_t now_ms, NameId queue,
+                         uint32_t time_limit_s);
   void roll_back(JobId id, uint32_t attempt, int64_t retry_ms);
   void set_trial(bool on) { in_trial_ = on; }
   void undo_trial_start();
@@ -63,6 +64,8 @@ class JobTable : private DependencyTracker::Listener {
   void end(JobId id, JobState state);
   // Counts the running jobs again whose footprints may have changed with the hosts.
   void follow_hosts();
+  // Whether a running job counts against limits and holds its licenses (claims/absence.h).
+  void set_counted(const JobRecord& record, bool is_counted);
   void count_again() { usage_.count_again(&jobs_); }
 
   int64_t now_ms() const { return now_ms_; }
@@ -99,6 +102,7 @@ class JobTable : private DependencyTracker::Listener {
   void place(JobRecord* record);
   void unplace(JobRecord* record);
   void hold(const JobRecord& record);
+  void hold_licenses(const JobRecord& record);
   void count_limit(JobRecord* record);
   void expire_evictions(int64_t now_ms);
 

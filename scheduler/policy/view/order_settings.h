@@ -1,4 +1,4 @@
-// The settings that decide the order of waiting jobs (round/ranking.h) and of victims. PURE.
+// The settings that decide the order of waiting jobs (order/ranking.h) and of victims. PURE.
 #ifndef XCE_SCHEDULER_POLICY_VIEW_ORDER_SETTINGS_H_
 #define XCE_SCHEDULER_POLICY_VIEW_ORDER_SETTINGS_H_
 
@@ -16,15 +16,12 @@ struct PriorityWeights {
 };
 
 struct OrderSettings {
-  // Jobs that are expected to use less go first, for a while (round/backlog.h).
+  // Jobs that are expected to use less go first, for a while (order/backlog.h).
   bool smallest_first = false;
   // The longest that later jobs may pass a job for their size, or use the part of a limit that it
   // needs (View::is_overdue()).
   int64_t overdue_after_s = int64_t{7} * 86'400;
   PriorityWeights weights;
-  bool preempt_for_limits = false;          // see round/limit_room.h
-  bool preempt_least_harm = false;          // see round/loss.h
-  bool guarantees_count_only_gpus = false;  // see guaranteed_sizes.h
 };
 
 }  // namespace xce::sched

@@ -39,7 +39,7 @@ TEST(Records, ARefusedStartWaitsAgainAndTheOthersGoOn) {
   s.host("h1", 1);
   s.array(1, 3);
   s.tell();
-  ASSERT_THAT(run_round(&s.view, s.now_ms).dispatches, SizeIs(1));
+  ASSERT_THAT(run_pass(&s.view, s.now_ms).dispatches, SizeIs(1));
   s.view.roll_back(1, 1, s.now_ms + 100);
   EXPECT_THAT(s.round(), ElementsAre(2));
   s.now_ms += 100;
@@ -130,7 +130,7 @@ TEST(Records, ConservativeBackfillPlansTheTasksOneByOne) {
   s.job(4, 1).spec.time_limit_s = 250;       // would delay the second
   s.job(5, 1).spec.time_limit_s = 100;
   s.tell();
-  RoundLimits limits;
+  PassOptions limits;
   limits.backfill = Backfill::kConservative;
   EXPECT_THAT(s.round(limits), ElementsAre(1, 5));
 }
@@ -240,7 +240,7 @@ class Overlaps {
   }
 
   void decide() {
-    for (const Dispatch& d : run_round(&s_.view, s_.now_ms).dispatches)
+    for (const Dispatch& d : run_pass(&s_.view, s_.now_ms).dispatches)
       s_.view.roll_back(d.job, d.attempt, between(0, 1) * (s_.now_ms + 5));
     s_.now_ms += between(0, 10);
     s_.view.release_parked(s_.now_ms);

@@ -85,10 +85,8 @@ void Snapshot::read_rest(const View& view) {
   view_->set_order(view.order());
   view_->usage_.set_history(view.usage().fair_share(), view.usage().run_times());
   view_->hosts_.set_gpu_mix(view.hosts().gpu_mix());
-  view_->bookings_ = view.bookings_;
-  view_->pool_bookings_ = view.pool_bookings_;
+  view_->claims_ = view.claims_;
   view_->starting_hosts_ = view.starting_hosts_;
-  if (!most_per_class_) return;
   // They replace the earlier records, so that a host that has joined meanwhile is not missing.
   for (const auto& [name, entry] : view.pool_hosts().all()) hosts_.push_back(entry.host);
 }

@@ -27,8 +27,8 @@ class Snapshot {
   Snapshot(std::optional<std::set<JobId>> chosen, size_t most_unready)
       : chosen_(std::move(chosen)), unready_left_(most_unready) {}
 
-  // For a plan for pools: all running jobs, the first `most_per_class` ready records of each class,
-  // and the hosts that pools are starting or stopping.
+  // For a plan for pools: all running jobs, and the first `most_per_class` ready records of each
+  // class.
   static Snapshot for_pools(size_t most_per_class);
 
   // Reads the next slice. False: the snapshot is complete.

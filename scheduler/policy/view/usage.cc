@@ -138,9 +138,9 @@ void Usage::count(const JobRecord& record, int by) {
     // A sum that wraps would keep the holder's jobs pending for ever.
     XCE_CHECK(by > 0 || rules_.needs_recount() || running_.of(holder).cpus >= use.cpus);
     if (by > 0)
-      running_.add(holder, use, limits_hosts(quota));
+      running_.add(holder, record.id, use, limits_hosts(quota));
     else
-      running_.subtract(holder, use);
+      running_.subtract(holder, record.id, use);
     if (holder.kind != Holder::kAccount || holder.user != 0 || is_leaving(record)) return;
     const auto account = static_cast<NameId>(holder.name);
     if (!rules_.has_guarantee(account)) return;

@@ -5,78 +5,15 @@
 
 namespace xce::sched {
 
-namespace {
-
-// Whether the event only reports a decision of this scheduler, or a part of its course.
-bool is_expected(const JobRecord& known, const Job& job) {
-  if (known.place == Place::kReady) {  // such as the rest of an array
-    return job.state == JobState::kPending && job.id == known.id &&
-           std::max<uint32_t>(job.tasks, 1) == known.tasks && job.version == known.version;
-  }
-  if (known.place != Place::kHolding || is_waiting(job.state) || is_ended(job.state)) return false;
-  return known.planned || is_leaving(known) ||
-         (known.state == JobState::kStarting && job.state == JobState::kRunning &&
-          job.desired != Desired::kKill);
-}
-
-// What a round reads of a host's record. Each start causes an event that changes none of it.
-auto facts_of(const View& view, const std::string& name) {
-  static const auto* const kUnknown = new HostSlot;
-  const auto found = view.hosts().hosts().find(name);
-  const HostSlot& host = found == view.hosts().hosts().end() ? *kUnknown : found->second;
-  const Host* const of_pool = view.pool_hosts().find(name);
-  return std::tuple(host.joined, host.joined_term, host.state, host.drained, host.extra_weight,
-                    view.hosts().changes(),
-                    of_pool != nullptr && of_pool->instance_of_pool->starting());
-}
-
-}  // namespace
-
 void View::set_fair_share(int64_t half_life_ms) { usage_.set_half_life(half_life_ms); }
 
 void View::set_order(const OrderSettings& order) {
-  const bool counts_anew = order.guarantees_count_only_gpus != order_.guarantees_count_only_gpus;
   order_ = order;
-  usage_.sizes().set_only_gpus(order.guarantees_count_only_gpus);
-  if (counts_anew) {
-    jobs_.count_again();
-    for (const auto& [line, heads] : ready().lines()) heads.bounds.reset();
-  }
   if (ready().size() == 0) jobs_.waiting().set_by_age(order.weights.age != 0 || order.smallest_first);
 }
 
-void View::put_job(const Job& job) {
-  const JobRecord* const known = find(job.id);
-  const bool confirms = known != nullptr && is_expected(*known, job);
-  const size_t ready_before = ready().size();
-  if (sweep_.is_open && known != nullptr && known->version != job.version) {
-    known->each_key([&](const ClassKey& key) {  // it may ask for something else now
-      sweep_.visited.erase({job.id, key.queue});
-      sweep_.kept.erase({job.id, key.queue});
-    });
-  }
-  jobs_.put_job(job);
-  news_ += confirms && ready().size() == ready_before ? 0 : 1;
-}
-
 void View::put_host(const Host& host) {
-  const auto before = facts_of(*this, host.attrs.name);
   if (pool_hosts_.put(host, seen_)) hosts_.put(host, seen_);
-  news_ += facts_of(*this, host.attrs.name) == before ? 0 : 1;
-}
-
-void View::put_policy(const Policy& policy) {
-  // A start on a pool's host changes the pool's status. Rounds read only its price.
-  const Policy* const known =
-      policy.kind == PolicyKind::kPool ? rules_.policy(key_of(policy)) : nullptr;
-  news_ += known != nullptr && known->pool->price_micros == policy.pool->price_micros ? 0 : 1;
-  rules_.put_policy(policy);
-}
-
-void View::release_parked(int64_t now_ms) {
-  const size_t ready_before = ready().size();
-  jobs_.release_parked(now_ms);
-  news_ += ready().size() == ready_before ? 0 : 1;
 }
 
 void View::begin_retake() {
@@ -87,7 +24,6 @@ void View::begin_retake() {
 }
 
 void View::end_retake() {
-  ++news_;
   jobs_.end_retake();
   hosts_.remove_unseen(seen_);
   for (const std::string& name : pool_hosts_.end_retake(seen_)) hosts_.remove(name);

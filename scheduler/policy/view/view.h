@@ -1,6 +1,6 @@
 // The scheduler's view of the cluster: jobs, hosts and queues as last received, plus what this
 // scheduler has decided and the controller has not confirmed yet. PURE: events in, no clock, no I/O.
-// Not thread safe; pipeline/ locks it.
+// Not thread safe; one thread of pipeline/ owns it.
 //
 // The view only routes. Its parts own the state: Names, HostPool, PoolHosts, SiteRules, Usage and
 // JobTable.
@@ -18,17 +18,15 @@
 #include "model/types/command.h"
 #include "model/types/host.h"
 #include "model/types/job.h"
+#include "scheduler/policy/claims/claim.h"
 #include "scheduler/policy/hosts/host_pool.h"
 #include "scheduler/policy/hosts/host_profile.h"
 #include "scheduler/policy/shares/fair_tree.h"
-#include "scheduler/policy/view/bookings.h"
 #include "scheduler/policy/view/job_table.h"
 #include "scheduler/policy/view/names.h"
 #include "scheduler/policy/view/order_settings.h"
-#include "scheduler/policy/view/past_refusals.h"
 #include "scheduler/policy/view/pool_hosts.h"
 #include "scheduler/policy/view/site_rules.h"
-#include "scheduler/policy/view/sweep.h"
 #include "scheduler/policy/view/usage.h"
 
 namespace xce::sched {
@@ -45,33 +43,27 @@ class View {
   const OrderSettings& order() const { return order_; }
 
   // ---- Events. Each is ignored if it is older than what is known.
-  void put_job(const Job& job);
+  void put_job(const Job& job) { jobs_.put_job(job); }
   void remove_jobs(JobId first, uint32_t tasks, Index revision) {
     jobs_.remove_jobs(first, tasks, revision);
-    ++news_;
   }
   void put_host(const Host& host);
   void remove_host(const std::string& name, Index revision = 0) {
     pool_hosts_.remove(name, revision);
     hosts_.remove(name);
-    ++news_;
   }
   // The scheduler has joined a primary; see Joined::term.
   void set_primary_term(uint64_t term) { primary_term_ = term; }
-  void put_queue(const Queue& queue) { changed_rules().put_queue(queue); }
-  void remove_queue(const std::string& name) { changed_rules().remove_queue(name); }
-  void put_reservation(const Reservation& reservation) {
-    changed_rules().put_reservation(reservation);
-  }
+  void put_queue(const Queue& queue) { rules_.put_queue(queue); }
+  void remove_queue(const std::string& name) { rules_.remove_queue(name); }
+  void put_reservation(const Reservation& reservation) { rules_.put_reservation(reservation); }
   void remove_reservation(const std::string& name, Index revision) {
-    changed_rules().remove_reservation(name, revision);
+    rules_.remove_reservation(name, revision);
   }
-  void put_policy(const Policy& policy);
+  void put_policy(const Policy& policy) { rules_.put_policy(policy); }
   void remove_policy(const Policy& policy, Index revision) {
-    changed_rules().remove_policy(policy, revision);
+    rules_.remove_policy(policy, revision);
   }
-  // Counts the events, except those that only confirm a decision of this scheduler.
-  uint64_t news() const { return news_; }
   // The whole state is about to come in pages, with events between them. What has not come by the
   // end is gone.
   void begin_retake();
@@ -83,49 +75,30 @@ class View {
 
   // ---- Decisions of this scheduler
   // The first task of the record holds these hosts from now on. Returns the attempt to dispatch.
-  // `queue` is one of the job's queues, or 0 for its own.
-  uint32_t start_locally(JobId id, std::vector<Alloc> allocs, int64_t now_ms, NameId queue = 0) {
-    return jobs_.start_locally(id, std::move(allocs), now_ms, queue);
+  // `queue` is one of the job's queues, or 0 for its own. See Dispatch::time_limit_s.
+  uint32_t start_locally(JobId id, std::vector<Alloc> allocs, int64_t now_ms, NameId queue = 0,
+                         uint32_t time_limit_s = 0) {
+    return jobs_.start_locally(id, std::move(allocs), now_ms, queue, time_limit_s);
   }
   // The attempt was refused. The job waits again, and is not tried before retry_ms (0: at once)
   // unless its record changes.
   void roll_back(JobId id, uint32_t attempt, int64_t retry_ms) {
     jobs_.roll_back(id, attempt, retry_ms);
-    ++news_;
   }
   // The running job is to be stopped for others. That is given up unless the controllers have
   // confirmed it by ends_ms.
   void evict_locally(JobId id, int64_t ends_ms) { jobs_.evict_locally(id, ends_ms); }
   // The eviction was refused.
   void undo_eviction(JobId id, uint32_t attempt) { jobs_.undo_eviction(id, attempt); }
-  // Sets a part of a host aside for a waiting expedited job, for one round.
-  void hold_kept(JobId id, Hold hold) {
-    keeping_.insert(id);
-    hosts_.hold(id, std::move(hold));
-  }
-  void release_kept(const std::string& host, JobId id) {
-    keeping_.erase(id);
-    hosts_.release(host, id);
-  }
-  bool keeps_hosts(JobId id) const { return keeping_.count(id) != 0; }
-  // The hosts for which jobs have been preempted, and those that pools add their hosts to.
-  Bookings& bookings() { return bookings_; }
-  const Bookings& pool_bookings() const { return pool_bookings_; }
-  void set_pool_bookings(Bookings bookings) {
-    news_ += bookings == pool_bookings_ ? 0 : 1;
-    pool_bookings_ = std::move(bookings);
-  }
-  Sweep& sweep() { return sweep_; }
-  const Sweep& sweep() const { return sweep_; }
-  PastRefusals& past_refusals() { return past_refusals_; }
-  // Whether the job's start is not confirmed, or belongs to a sweep that is paused and not outdated.
-  bool is_just_started(const JobRecord& job) const {
-    return job.planned || (sweep_.news == news_ && sweep_.started.count(job.id) != 0);
-  }
+  // What outlasts a pass: the room that victims are leaving, and the times of promises. A new
+  // scheduler has none, and gives that room to the jobs in their order.
+  LastingClaims& claims() { return claims_; }
+  const LastingClaims& claims() const { return claims_; }
+
   // The time of the rounds. An end whose time is not known is taken to be then.
   void set_now(int64_t now_ms);
   // Jobs whose retry time has come are ready again, and unconfirmed evictions are given up.
-  void release_parked(int64_t now_ms);
+  void release_parked(int64_t now_ms) { jobs_.release_parked(now_ms); }
   // A reason with this hash was sent for the job.
   void set_reason(JobId id, Why why, uint64_t hash, int64_t now_ms) {
     jobs_.set_reason(id, why, hash, now_ms);
@@ -133,12 +106,9 @@ class View {
   // The reason did not reach the controllers, and is to be published again.
   void forget_reason(JobId id) { jobs_.forget_reason(id); }
 
-  // ---- Trials (scheduler/pools/trial.h). No event may arrive during one.
+  // ---- Trials (pass/trial.h). No event may arrive during one.
   // While it is on, undo_trial_start() takes back the latest start_locally() exactly.
-  void set_trial(bool on) {
-    is_trial_ = on;
-    jobs_.set_trial(on);
-  }
+  void set_trial(bool on) { jobs_.set_trial(on); }
   void undo_trial_start() { jobs_.undo_trial_start(); }
   // Treats a host that has not joined as up, until it is forgotten again.
   void imagine_host(Host host);
@@ -164,7 +134,7 @@ class View {
   // Whether a job may start on the host now. One whose worker has yet to find a new primary still
   // counts in all plans, so that a failover changes no job's place.
   bool has_joined_primary(const HostSlot& host) const {
-    return is_trial_ || primary_term_ == 0 || host.joined_term == primary_term_;
+    return primary_term_ == 0 || host.joined_term == primary_term_;
   }
   // The first of these hosts that has not, or null.
   const HostSlot* awaited_host(const std::vector<Share>& shares) const;
@@ -216,11 +186,6 @@ class View {
  private:
   friend class Snapshot;
 
-  SiteRules& changed_rules() {
-    ++news_;
-    return rules_;
-  }
-
   OrderSettings order_;
   Names names_;
   HostPool hosts_;
@@ -229,15 +194,10 @@ class View {
   Usage usage_{&names_, &rules_, &hosts_};
   JobTable jobs_{&names_, &rules_, &hosts_, &usage_};
   std::map<JobId, uint32_t> starting_hosts_;
-  Bookings bookings_, pool_bookings_;
-  Sweep sweep_;
-  PastRefusals past_refusals_;
-  uint64_t news_ = 0;
+  LastingClaims claims_;
   size_t next_worded_ = 0;
-  std::set<JobId> keeping_;  // see hold_kept()
   uint32_t seen_ = 1;        // the number of the retake
   uint64_t primary_term_ = 0;
-  bool is_trial_ = false;
 };
 
 }  // namespace xce::sched

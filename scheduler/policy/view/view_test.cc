@@ -29,9 +29,9 @@ TEST(View, ADecisionHoldsItsHostsUntilConfirmed) {
   s.job(1);
   s.job(2);
   s.tell();
-  ASSERT_EQ(run_round(&s.view, s.now_ms).dispatches.size(), 1u);
+  ASSERT_EQ(run_pass(&s.view, s.now_ms).dispatches.size(), 1u);
   s.tell(1);  // an event of before the dispatch was applied: still waiting, attempt 0
-  EXPECT_THAT(run_round(&s.view, s.now_ms).dispatches, IsEmpty());
+  EXPECT_THAT(run_pass(&s.view, s.now_ms).dispatches, IsEmpty());
 }
 
 TEST(View, ARefusalIsPlannedAnewLaterOrWhenTheRecordChanges) {
@@ -39,11 +39,11 @@ TEST(View, ARefusalIsPlannedAnewLaterOrWhenTheRecordChanges) {
   s.host("h1", 1);
   s.job(1);
   s.tell();
-  ASSERT_EQ(run_round(&s.view, s.now_ms).dispatches.size(), 1u);
+  ASSERT_EQ(run_pass(&s.view, s.now_ms).dispatches.size(), 1u);
   s.view.roll_back(1, 1, s.now_ms + 100);
-  EXPECT_THAT(run_round(&s.view, s.now_ms).dispatches, IsEmpty());
+  EXPECT_THAT(run_pass(&s.view, s.now_ms).dispatches, IsEmpty());
   s.now_ms += 100;
-  ASSERT_EQ(run_round(&s.view, s.now_ms).dispatches.size(), 1u);
+  ASSERT_EQ(run_pass(&s.view, s.now_ms).dispatches.size(), 1u);
   s.view.roll_back(1, 1, s.now_ms + 100'000);
   s.view.roll_back(1, 1, s.now_ms + 100'000);  // twice is once
   s.tell(1);
@@ -61,7 +61,7 @@ TEST(View, ARequeuedJobGetsTheNextAttempt) {
   s.jobs[1].state = JobState::kPending;
   s.jobs[1].allocs.clear();
   s.tell(1);
-  const RoundResult again = run_round(&s.view, s.now_ms);
+  const Plan again = run_pass(&s.view, s.now_ms);
   ASSERT_EQ(again.dispatches.size(), 1u);
   EXPECT_EQ(again.dispatches[0].attempt, 2u);
 }

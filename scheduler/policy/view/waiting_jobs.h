@@ -16,7 +16,7 @@ class WaitingJobs {
  public:
   // Whether jobs of different ages form different classes. Only while none is ready.
   void set_by_age(bool by_age) { by_age_ = by_age; }
-  void sweep() { ready_.sweep(); }
+  void erase_empty_classes() { ready_.erase_empty_classes(); }
   // The record has entered, or is about to leave, its place.
   void enter(const JobRecord& record);
   void leave(const JobRecord& record);

@@ -1,6 +1,6 @@
 // Charges attempts to the ledger (docs/internals/ledger.md). When an attempt releases hosts, the
 // same charge is added to what its accounts, user and QOS have used of their budgets. The
-// scheduler enforces the budgets (scheduler/policy/round/quotas.h). PURE.
+// scheduler enforces the budgets (scheduler/policy/limits/quotas.h). PURE.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_SITE_CHARGES_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_SITE_CHARGES_H_
 

@@ -48,6 +48,22 @@ TEST_F(DeadlinesTest, DoesNotStartLateJobBetweenTicks) {
   EXPECT_EQ(c_.dispatch(c_.plan(id, {"n1"})), "STALE: job 1 KILLED");
 }
 
+TEST_F(DeadlinesTest, AStartLowersTheLimitOnlyWithinTheRangeOfTheJob) {
+  c_.upgrade_to(since(kVersion08));
+  const JobId fixed = submit(600, 30).job, flexible = submit(600, 30, 5).job;
+  const auto start = [this](JobId id, uint32_t minutes) {
+    Dispatch item = c_.plan(id, {"n1"});
+    item.time_limit_s = minutes * 60;
+    c_.dispatch(item);
+    return c_.job(id).state == JobState::kStarting;
+  };
+  EXPECT_FALSE(start(fixed, 10));
+  EXPECT_FALSE(start(flexible, 4));
+  EXPECT_FALSE(start(flexible, 31));
+  EXPECT_TRUE(start(flexible, 10));
+  EXPECT_EQ(c_.job(flexible).spec.time_limit_s, 600U);
+}
+
 TEST_F(DeadlinesTest, LowersFlexibleLimitAtStartAndLeavesRunningJobAlone) {
   const JobId flexible = submit(10, 30, 2).job, unlimited = submit(10, 0).job;
   c_.pass(3 * 60'000);

@@ -1,0 +1,128 @@
+#include "scheduler/policy/claims/later_hosts.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "model/configuration/pool_rules.h"
+
+namespace xce::sched {
+namespace {
+
+// A job may not accept the first names of a pool, so this many more are tried than it needs.
+constexpr size_t kSpareNames = 64;
+constexpr size_t kWorkOfNewHost = 32;
+
+bool has_room_for(const ClassKey& key, const HostAttrs& host) {
+  const Amounts total = Amounts::of(host);
+  return key.tasks_in(total, total, /*idle=*/true) != 0;
+}
+
+bool is_usable(const View& view, const std::string& name) {
+  const auto slot = view.hosts().hosts().find(name);
+  return slot != view.hosts().hosts().end() && slot->second.usable();
+}
+
+// Hosts that are usable in the view while it lives.
+class AssumedHosts {
+ public:
+  explicit AssumedHosts(View* view) : view_(*view) {}
+  AssumedHosts(const AssumedHosts&) = delete;
+  AssumedHosts& operator=(const AssumedHosts&) = delete;
+  ~AssumedHosts() {
+    for (const std::string& name : names_) view_.forget_imagined_host(name);
+  }
+
+  void add(const Host& host) {
+    names_.insert(host.attrs.name);
+    view_.imagine_host(host);
+  }
+  bool has(const HostSlot& host) const { return names_.count(host.name) != 0; }
+  size_t size() const { return names_.size(); }
+
+ private:
+  View& view_;
+  std::set<std::string> names_;
+};
+
+}  // namespace
+
+LaterHosts::LaterHosts(View* view, const ClaimTable& claims, size_t* work)
+    : view_(*view), claims_(claims), work_(*work), unstarted_(*view) {
+  for (Host& host : booting_hosts(view_)) {
+    if (is_usable(view_, host.attrs.name)) continue;  // in a plan for pools
+    if (const JobId id = host.instance_of_pool->for_job; id != 0) awaiting_.insert(id);
+    booting_.push_back(std::move(host));
+  }
+}
+
+bool LaterHosts::may_help(const ClassKey& key) {
+  if (!view_.rules().has_pools() || !needs_several_hosts(key)) return false;
+  if (!rooms_) rooms_ = rooms_of_pools(view_, view_.now_ms());
+  size_t hosts = booting_.size();
+  for (const PoolRoom& room : *rooms_) {
+    if (room.hosts != 0 && has_room_for(key, shape_of(room.pool, ""))) hosts += room.hosts;
+  }
+  return hosts != 0 && hosts + view_.hosts().usable_hosts() >= key.nodes;
+}
+
+std::optional<LaterHosts::Found> LaterHosts::find(const Candidate& job, const Search& search) {
+  std::optional<Found> found;
+  if (awaiting_.count(job.id) != 0) found = find_with(job, /*only_own=*/true, search);
+  if (!found) found = find_with(job, /*only_own=*/false, search);
+  if (found && found->new_hosts.empty()) found.reset();
+  return found;
+}
+
+std::optional<LaterHosts::Found> LaterHosts::find_with(const Candidate& job, bool only_own,
+                                                       const Search& search) {
+  const ClassKey& key = *job.key;
+  std::set<std::string> claimed;
+  for (const Claim* const claim : claims_.of_kind(Claim::kNewHosts)) {
+    claimed.insert(claim->new_hosts.begin(), claim->new_hosts.end());
+  }
+  const auto is_claimed = [&claimed](const std::string& name) { return claimed.count(name) != 0; };
+
+  AssumedHosts assumed(&view_);
+  for (const Host& host : booting_) {
+    const bool is_own = host.instance_of_pool->for_job == job.id;
+    if ((is_own || !only_own) && !is_claimed(host.attrs.name)) assumed.add(host);
+  }
+  const size_t most_hosts = key.shape() == nullptr ? key.nodes : key.shape()->max_nodes;
+  std::map<const PoolRoom*, std::vector<std::string>> names;
+  for (const PoolRoom& room : *rooms_) {
+    if (only_own || room.hosts == 0 || !has_room_for(key, shape_of(room.pool, ""))) continue;
+    for (const std::string& name : room.names) {
+      if (names[&room].size() == std::min(room.hosts, most_hosts) + kSpareNames) break;
+      if (is_claimed(name)) continue;
+      assumed.add(unstarted_.host_of(room.pool, names[&room].emplace_back(name)));
+    }
+  }
+  work_ += kWorkOfNewHost * assumed.size() + claimed.size();
+
+  const Where where = allowed_hosts(view_, key, &work_);
+  std::set<const HostSlot*> beyond_room;
+  for (const auto& [room, offered] : names) {
+    size_t taken = std::count_if(room->names.begin(), room->names.end(), is_claimed);
+    for (const std::string& name : offered) {
+      const HostSlot& host = view_.hosts().hosts().at(name);
+      if (where.allows(host) && ++taken > room->hosts) beyond_room.insert(&host);
+    }
+  }
+  Found found{search(where.only([&](const HostSlot& host) { return !beyond_room.count(&host); }))};
+  Selection& hosts = found.way.hosts;
+  if (hosts.hosts.empty()) return std::nullopt;
+  for (const Share& share : std::exchange(hosts.hosts, {})) {
+    if (assumed.has(*share.host)) {
+      found.new_hosts.push_back(share.host->name);
+    } else {
+      hosts.hosts.push_back(share);
+    }
+  }
+  for (const HostSlot* const host : std::exchange(hosts.vacated, {})) {
+    if (!assumed.has(*host)) hosts.vacated.push_back(host);
+  }
+  return found;
+}
+
+}  // namespace xce::sched

@@ -1,0 +1,45 @@
+// The hosts that pools are starting, and those that they could start. PURE.
+#ifndef XCE_SCHEDULER_POLICY_CLAIMS_POOL_SUPPLY_H_
+#define XCE_SCHEDULER_POLICY_CLAIMS_POOL_SUPPLY_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "scheduler/policy/view/view.h"
+
+namespace xce::sched {
+
+// What a pool could start now.
+struct PoolRoom {
+  Pool pool;                       // with its defaults
+  size_t hosts = 0;                // how many; 0 while it is backing off, or has no money
+  std::vector<std::string> names;  // the unused ones, in order
+  size_t sound_names = 0;          // the others come last, because their last start failed
+};
+
+// The cheapest pool comes first.
+std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms);
+
+// A worker may report its rack only when it joins. Until then, a host that boots for a job is taken
+// to be beside those that have joined for that job.
+std::vector<Host> booting_hosts(const View& view);
+
+// Makes the records of hosts that have not been started.
+class UnstartedHosts {
+ public:
+  // The view must outlive it.
+  explicit UnstartedHosts(const View& view) : view_(view) {}
+
+  Host host_of(const Pool& pool, const std::string& name);
+  const std::string& location_of(const std::string& name);
+
+ private:
+  const View& view_;
+  std::map<std::string, std::string> locations_;  // from the topology, once one is needed
+};
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POLICY_CLAIMS_POOL_SUPPLY_H_
