@@ -3,7 +3,8 @@
 #
 # Copies one large file and many small ones to a job and back, with `xce cp` and with rsync over
 # OpenSSH, and checks the copies. Prints the best of three times, as lines of "NAME SECONDS". The
-# lines for rsync are missing unless it and sshd are installed.
+# lines for rsync are missing unless it is installed, and sshd too or `tools/setup.sh system` has
+# unpacked it.
 set -euo pipefail
 export LC_ALL=C
 
@@ -21,13 +22,19 @@ done
 job=$("$xce" submit --quiet --wait --workdir "$top/job" -- true)
 
 start_sshd() {
-  local port
-  command -v rsync ssh >/dev/null && [ -x /usr/sbin/sshd ] || return 0
-  [ "$EUID" != 0 ] || mkdir -p /run/sshd
+  local port sshd=/usr/sbin/sshd alone=()
+  [ -x $sshd ] || sshd=$(getent passwd "$EUID" | cut -d: -f6)/.cache/xce/sshd$sshd
+  command -v rsync >/dev/null && [ -x "$sshd" ] || return 0
+  if [ "$EUID" = 0 ]; then # it then needs a user and a directory of its own
+    { cat /etc/passwd && echo 'sshd:x:65534:65534::/run/sshd:/bin/false'; } >users
+    alone=(unshare --mount sh -ec 'mount --bind users /etc/passwd; mount -t tmpfs none /run
+      mkdir /run/sshd; exec "$@"' -)
+  fi
   ssh-keygen -q -t ed25519 -N '' -f key
   port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
-  /usr/sbin/sshd -D -f /dev/null -h "$top/key" -o "ListenAddress=127.0.0.1:$port" -o PidFile=none \
-    -o StrictModes=no -o PasswordAuthentication=no -o "AuthorizedKeysFile=$top/key.pub" &
+  "${alone[@]}" "$sshd" -D -f /dev/null -h "$top/key" -o "ListenAddress=127.0.0.1:$port" \
+    -o PidFile=none -o StrictModes=no -o PasswordAuthentication=no \
+    -o "AuthorizedKeysFile=$top/key.pub" &
   server=$!
   export RSYNC_RSH="ssh -q -F /dev/null -p $port -i $top/key -o BatchMode=yes \
     -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null"

@@ -24,7 +24,7 @@ void add_copy_rows(Run* run, const std::map<std::string, double>& seconds, const
       row.target = ">= 1";
       row.met = *row.ratio >= 1;
     } else {
-      row.detail = "install rsync and openssh-server to compare";
+      row.detail = "to compare, run tools/setup.sh system";
     }
     run->report.add(std::move(row));
   }

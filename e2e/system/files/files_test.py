@@ -201,8 +201,8 @@ class UploadTest(FilesTest):
         self.assertEqual([file.read_text() for file in store.glob("contents/*")], ["new\n"])
 
     def test_needs_a_queue_that_the_user_may_use(self):
-        self.run_ok(f"xce queue modify default --users {ANN}", "root")
-        self.addCleanup(self.run_ok, "xce queue modify default --users ''", "root")
+        self.run_ok(f"xce queue modify default --allow-users {ANN}", "root")
+        self.addCleanup(self.run_ok, "xce queue modify default --allow-users all", "root")
         self.refused("xce submit --upload . -- true", 1, "no host of the queues", BOB)
 
 
