@@ -41,7 +41,7 @@ class ApiServer:
         site = tomllib.loads(pathlib.Path("/etc/xce/xce.toml").read_text())
         certificate, key = ask_site("certificate apiserver").split("\n")
         port_file = pathlib.Path(f"{name}.port")
-        command = [str(PROGRAM), "--name", name, "--peers", site["masters"]]
+        command = [str(PROGRAM), "--name", "api", "--peers", site["masters"]]
         command += ["--listen", "127.0.0.1:0", "--port-file", str(port_file)]
         command += ["--auth-key", str(KEY_FILE), "--log-level", "error"]
         command += ["--tls-ca", site["tls_ca"], "--tls-cert", certificate, "--tls-key", key]
