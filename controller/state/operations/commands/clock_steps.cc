@@ -173,6 +173,14 @@ class ClockStep {
   const int64_t step_ms_;
 };
 
+// Without a primary, no API server could report the requests on a retiring replica.
+void assume_busy_replicas(ApplyContext& context) {
+  for (auto& [label, service] : context.tables.services) {
+    for (ServiceReplica& replica : service.record.replicas)
+      if (replica.phase == ReplicaPhase::kRetiring) replica.busy_ms = context.now_ms;
+  }
+}
+
 }  // namespace
 
 void follow_clock(ApplyContext& context, const Entry& entry) {
@@ -203,6 +211,7 @@ void follow_clock(ApplyContext& context, const Entry& entry) {
       std::min(entry.serving_since_ms + entry.clock_offset_ms, context.now_ms);
   if (entry.serving_since_ms != 0 && serving_ms > before_ms) {
     note_outage(context, before_ms, serving_ms);
+    assume_busy_replicas(context);
     if (tables.lineage.restored_ms >= before_ms) skip_pool_time(context, before_ms, serving_ms);
   }
 }

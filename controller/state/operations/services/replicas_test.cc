@@ -102,6 +102,18 @@ TEST_F(ReplicasTest, AnUpdateReplacesOneAtATimeAndWaitsForRequests) {
   EXPECT_EQ(record().restarts, 0u);
 }
 
+TEST_F(ReplicasTest, AFailoverDoesNotMakeARetiringReplicaSeemIdle) {
+  serve_two();
+  control(ServiceAction::kScale, 0, 1, alice());
+  Entry first;
+  first.time_ms = first.serving_since_ms = c.time_ms += 5000;
+  c.state.apply(++c.index, first);
+  c.pass(1000);
+  EXPECT_EQ(phases(), "1 ready, 2 retiring");
+  c.pass(1000);
+  EXPECT_EQ(phases(), "1 ready, 2 stopping");
+}
+
 TEST_F(ReplicasTest, WithoutRoomOneOldReplicaGoesFirstButNeverTheLast) {
   serve_two();
   c.run(alice(), a_service(0));
