@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "common/base/status_macros.h"
 #include "libxce/client/operations.h"
+#include "libxce/client/services.h"
 #include "libxce/files/local_files.h"
 #include "model/files/channel.h"
 #include "model/files/content.h"
@@ -72,12 +74,25 @@ class Uploader {
     return absl::OkStatus();
   }
 
+  // Without a replica, nothing shows which copy a service will run in again.
+  absl::StatusOr<bool> has_idle_service(const std::string& user) const {
+    std::vector<ServiceRecord> services;
+    RETURN_IF_ERROR(call_([&](xcecli_ctx_t ctx) { return client::services(ctx, &services); }));
+    return std::any_of(services.begin(), services.end(), [&user](const ServiceRecord& service) {
+      return service.user == user && service.replicas.empty();
+    });
+  }
+
   // Only the controllers know whether a job still needs a copy.
   absl::Status delete_expired(Channel* channel, const Fields& limits) {
     ASSIGN_OR_RETURN(Fields copies, channel->ask(Kind::kExpired, Fields::of(cluster_)));
     JobFilter filter;
     filter.user = limits.text(2);
     filter.states = kAliveStates;
+    if (!copies.all.empty()) {
+      ASSIGN_OR_RETURN(const bool keeps_all, has_idle_service(filter.user));
+      if (keeps_all) copies.all.clear();
+    }
     while (!copies.all.empty()) {
       client::JobPage page;
       RETURN_IF_ERROR(call_([&](xcecli_ctx_t ctx) { return client::jobs(ctx, filter, &page); }));

@@ -203,8 +203,8 @@ class ChunkTask(Task):
         if not self._submission.inline.needed:
             self._submission.inline.needed = True
             log.warning(
-                "xce: host %s cannot access %s, so function arguments and results are sent through "
-                "the controllers instead. To avoid this, %s.",
+                "xce: host %s cannot access %s, so function arguments are sent through the "
+                "controllers instead. To avoid this, %s.",
                 host,
                 self._batch.directory.parents[2],
                 FOLDER_ADVICE,

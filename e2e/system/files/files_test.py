@@ -200,6 +200,16 @@ class UploadTest(FilesTest):
         self.assertEqual([each.exists() for each in (ended, changed, waiting)], [False, True, True])
         self.assertEqual([file.read_text() for file in store.glob("contents/*")], ["new\n"])
 
+    def test_a_service_without_replicas_keeps_its_copy(self):
+        self.run_ok("touch a; xce serve --name idle --upload . -- sleep 600; xce serve scale idle 0")
+        self.addCleanup(self.run_ok, "xce serve stop idle")
+        replicas = "xce serve show idle --json"
+        wait_until("none is left", lambda: not json.loads(self.run_ok(replicas))["replicas"])
+        jobs = json.loads(self.run_ok("xce history --name idle --json"))["jobs"]
+        copy = Path(jobs[0]["work_dir"])
+        self.run_ok(f"find {copy} -exec touch -d-32days {{}} +; xce submit --upload . -- true")
+        self.assertTrue((copy / "a").exists())
+
     def test_needs_a_queue_that_the_user_may_use(self):
         self.run_ok(f"xce queue modify default --allow-users {ANN}", "root")
         self.addCleanup(self.run_ok, "xce queue modify default --allow-users all", "root")

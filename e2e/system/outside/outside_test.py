@@ -116,9 +116,31 @@ class OutsideTest(LoggedIn):
         laptop.run(f"xce cp {job}:model .; cmp model project/data")
         self.assertEqual(laptop.run("cd project; xce run --upload . -- ls data"), "data\n")
 
+    def test_a_copy_and_followed_output_survive(self):
+        waits = "truncate -s 200M big; echo one; until [ -e go ]; do sleep 0.02; done; echo two"
+        job = laptop.run(f"mkdir new; xce submit --quiet --upload new -- sh -c '{waits}'").strip()
+        logs = self.start(f"exec xce logs -f {job}")
+        self.assertEqual(logs.stdout.readline(), "one\n")
+        copy = self.start(f"xce cp {job}:big new; wc -c <new/big; rm new/big")
+        laptop.run("until ls -A new | grep -q xce-partial; do :; done")
+        cluster.replace_api_servers()
+        self.assertEqual(copy.communicate(timeout=TIMEOUT_S), (f"{200 << 20}\n", ""))
+        cluster.replace_primary()
+        laptop.run(f"touch go; xce cp go {job}:")
+        self.assertEqual((logs.stdout.read(), logs.wait()), ("two\n", 0))
+
     def test_pythons_executor_needs_no_settings(self):
-        program = "import xce; print(list(xce.Executor().map(lambda n: n * n, [2, 3])))"
-        self.assertEqual(laptop.run(f"python3 -c '{program}'"), "[4, 9]\n")
+        program = """if True:
+            import getpass, os, tools, xce
+            with xce.Executor() as executor:
+                first = executor.submit(tools.triple, 2)
+                print(executor.submit(abs, first).result(), *executor.map(abs, [-1, -2]))
+                print(executor.submit(getpass.getuser).result())
+                print(executor.submit(len, os.urandom(2_000_000)).result())
+            with xce.Executor(max_workers=1) as executor:
+                print(*[job.result() for job in [executor.submit(abs, n) for n in (-3, -4)]])"""
+        script = "echo 'def triple(x): return 3 * x' >tools.py; cat >main.py; python3 -B main.py"
+        self.assertEqual(laptop.attempt(script, program), (0, "6 1 2\nann\n2000000\n3 4\n", ""))
 
     def test_piped_input_arrives_once_and_in_order(self):
         copier = self.start("seq 3000000 | xce run -- cat")
