@@ -64,8 +64,8 @@ class Cluster:
         kill_descendants()
         shutil.rmtree(self.folder)
 
-    def start_controller(self, name: str) -> None:
-        flags = [f"--host-grace-ms={HOST_GRACE_MS}", "--owner-is-admin"]
+    def start_controller(self, name: str, *more_flags: str) -> None:
+        flags = [f"--host-grace-ms={HOST_GRACE_MS}", "--owner-is-admin", *more_flags]
         self._launcher.start_controller(name, *flags, _TEXT_LOG, own_session=True)
 
     def start_controller_at(self, name: str, other: str) -> None:

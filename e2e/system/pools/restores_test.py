@@ -3,6 +3,7 @@
 
 import datetime
 import os
+import pathlib
 import shutil
 import signal
 import unittest
@@ -290,7 +291,7 @@ class ForeignClusterTest(DisasterCase):
 
 class RestoreTest(DisasterCase):
     def test_a_job_that_was_retried_after_the_backup_is_lost_and_can_be_requeued(self) -> None:
-        script = f"{COUNTS_ATTEMPTS}; [ $XCE_ATTEMPT != 2 ] || exec sleep 600; {RUNS_UNTIL_GO}"
+        script = f"{COUNTS_ATTEMPTS}; [ $(wc -l < runs) != 2 ] || exec sleep 600; {RUNS_UNTIL_GO}"
         job_id = self.start(f"{script}; [ $XCE_ATTEMPT != 1 ]", "--retries=1")
         self.back_up()
         self.go()
@@ -300,7 +301,7 @@ class RestoreTest(DisasterCase):
         self.assertEqual(self.cluster.job(job_id)["reason_code"], "attempt_unknown_to_worker")
         self.xce("requeue", job_id)
         self.reach(job_id, "COMPLETED")
-        self.assertEqual(self.cluster.lines("runs"), ["1", "2", "1002"])
+        self.assertEqual(self.cluster.lines("runs"), ["1", "2", "2"])
 
     def test_a_job_that_its_host_stopped_in_the_outage_is_requeued_and_held(self) -> None:
         script = f"{COUNTS_ATTEMPTS}; echo $PPID > shepherd; {RUNS_UNTIL_GO}"
@@ -315,7 +316,37 @@ class RestoreTest(DisasterCase):
         self.go()
         self.xce("release", "--restored")
         self.reach(job_id, "COMPLETED")
-        self.assertEqual(self.cluster.lines("runs"), ["1", "1002"])
+        self.assertEqual(self.cluster.lines("runs"), ["1", "2"])
+
+    def is_stopped(self, pid_file: str) -> bool:
+        return ") T " in pathlib.Path(f"/proc/{self.cluster.lines(pid_file)[0]}/stat").read_text()
+
+    def pause_by_outage(self, script: str) -> int:
+        """Starts a job, takes a backup, and freezes the controller until the lease has expired."""
+        self.cluster.kill("c1")
+        self.cluster.start_controller("c1", "--lease-ms=5000")
+        self.reach(self.submit("true"), "COMPLETED")  # the host has the new lease
+        job_id = self.start(script, "--requeue")
+        self.await_lines("pid", 1)
+        self.back_up()
+        self.cluster.daemons["c1"].send_signal(signal.SIGSTOP)
+        wait_for("the job is paused", lambda: self.is_stopped("pid"))
+        return job_id
+
+    def test_the_end_of_a_pause_leaves_a_stopped_process_stopped(self) -> None:
+        self.pause_by_outage(f"sleep 600 & kill -STOP $!; echo $! > child; {RUNS_UNTIL_GO}")
+        self.cluster.daemons["c1"].send_signal(signal.SIGCONT)
+        wait_for("the job continues", lambda: not self.is_stopped("pid"))
+        self.xce("jobs")  # the shepherd has finished its round of signals by now
+        self.assertTrue(self.is_stopped("child"))
+
+    def test_a_job_that_was_paused_in_the_outage_waits_for_a_resume(self) -> None:
+        job_id = self.pause_by_outage(RUNS_UNTIL_GO)
+        self.cluster.restore("backup")
+        self.reach(job_id, "SUSPENDED")
+        self.assertEqual(self.cluster.job(job_id)["reason_code"], "restored_suspended")
+        self.xce("resume", "--restored")
+        self.reach(job_id, "RUNNING")
 
     def test_signals_arrive_once_after_each_restore_of_one_backup(self) -> None:
         job_id = self.start(f"trap 'echo >> signals' USR1; {RUNS_UNTIL_GO}")
