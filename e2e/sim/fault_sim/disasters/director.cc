@@ -48,6 +48,7 @@ void Director::perform(const PlannedAct& act) {
     case Act::kMoveDataDirectory: return move_data_directory(random);
     case Act::kChangeResources: return change_resources(random);
     case Act::kRestartDaemon: return restart_daemon(random);
+    case Act::kCutOffHost: return cut_off_host(random);
     case Act::kLoseTwoDisks: return lose_two_disks(random);
     case Act::kRenameHost: return login_.spawn([this, random] { rename_host(random); });
     default:
@@ -140,6 +141,27 @@ void Director::rebuild_controllers(Random random) {
     Process::sleep(random.between(kMs, 4 * kSecond));
     if (!controllers_busy_) release_restored_jobs(scene_, random);
     --scene_.disasters;
+  });
+}
+
+void Director::cut_off_host(Random& random) {
+  const ComputeHost& host = some_host(random);
+  narrate(absl::StrCat("cut off ", host.name()));
+  const auto set_links = [this, &host](auto set) {
+    for (HostId controller = 1; controller <= scene_.plan.controllers; ++controller) {
+      (scene_.network.*set)(host.address(), controller);
+      (scene_.network.*set)(controller, host.address());
+    }
+  };
+  set_links(&Network::cut);
+  ++scene_.disasters;
+  // The controllers go on placing jobs there until they notice.
+  for (uint64_t delay = 0; delay < kCutOffTime; delay += kSecond)
+    scene_.world.after(delay, [this, &host] { observe_lost_host(scene_, host); });
+  scene_.world.after(kCutOffTime, [this, set_links] {
+    set_links(&Network::heal);
+    --scene_.disasters;
+    scene_.disturb(kReconnectTime);
   });
 }
 

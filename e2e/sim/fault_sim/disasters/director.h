@@ -41,6 +41,7 @@ class Director {
   void start_beside_survivor(size_t survivor, uint64_t duration);
   void continue_from(size_t survivor, Index had, uint64_t stopped, Random random);
   void rename_host(Random random);
+  void cut_off_host(Random& random);
   void step_clock(Random& random);
   void move_data_directory(Random& random);
   void change_resources(Random& random);

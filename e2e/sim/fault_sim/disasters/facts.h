@@ -51,7 +51,7 @@ struct Placement {
   bool disowned = false;
   bool of_empty_cluster = false;
   uint64_t forgotten = kNever;  // when a backup was restored that is older than this attempt
-  bool lost_host = false;       // the worker of one of its hosts has changed its data directory
+  bool lost_host = false;       // one of its hosts was cut off, or has changed its data directory
 
   std::string name() const;
   const Execution* script() const;  // null if it has not started

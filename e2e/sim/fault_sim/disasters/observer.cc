@@ -159,6 +159,12 @@ void observe_job(Scene& scene, Cluster& cluster, const Entry& entry, const Job& 
   if (has_hosts(job.state)) note_placement(scene, cluster, entry, job);
 }
 
+void observe_lost_host(Scene& scene, const ComputeHost& host) {
+  for (Placement* const placement : scene.facts.placements())
+    if (std::count(placement->hosts.begin(), placement->hosts.end(), host.name()) != 0)
+      placement->lost_host = true;
+}
+
 void observe_new_directory(Scene& scene, const ComputeHost& host) {
   for (Placement* const placement : scene.facts.placements()) {
     // A restore can bring back an attempt that has ended, so those count too.

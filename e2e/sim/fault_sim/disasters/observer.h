@@ -14,6 +14,8 @@ void observe_restore(Scene& scene, const state::State& saved, uint64_t taken);
 
 // The host's worker has stopped, and will start with another data directory.
 void observe_new_directory(Scene& scene, const ComputeHost& host);
+// The controllers may give up the attempts on this host.
+void observe_lost_host(Scene& scene, const ComputeHost& host);
 
 }  // namespace xce::sim::disasters
 

@@ -57,6 +57,18 @@ bool has_any(const Plan& plan, const std::set<Act>& kinds) {
                      [&kinds](const PlannedAct& each) { return kinds.count(each.act) != 0; });
 }
 
+// The restore brings back attempts that the lost cluster has replaced while their host was away.
+void replace_faults_by_cut_off_host(Random& random, Plan* plan) {
+  std::vector<PlannedAct>& acts = plan->acts;
+  const auto is_no_request = [](const PlannedAct& each) { return each.act >= Act::kBackUp; };
+  acts.erase(std::remove_if(acts.begin(), acts.end(), is_no_request), acts.end());
+  plan->lease_ms = 12'000;
+  const uint64_t time = random.between(2 * kFirstAct, 5 * kFirstAct);
+  acts.push_back({time, Act::kBackUp, random.next()});
+  acts.push_back({time + kSecond, Act::kCutOffHost, random.next()});
+  acts.push_back({time + kCutOffTime, Act::kRestore, random.next()});
+}
+
 }  // namespace
 
 std::string Plan::describe() const {
@@ -98,6 +110,7 @@ Plan make_plan(Random random) {
     planner.scatter(Act::kRenameHost, 1, 2);
   else if (plan.controllers == 3 && random.one_in(2))
     planner.scatter(Act::kLoseTwoDisks, 1, 2);
+  if (plan.hosts > 1 && random.one_in(5)) replace_faults_by_cut_off_host(random, &plan);
   std::stable_sort(plan.acts.begin(), plan.acts.end(),
                    [](const PlannedAct& a, const PlannedAct& b) { return a.time < b.time; });
   return plan;

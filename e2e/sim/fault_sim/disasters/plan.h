@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "e2e/sim/fault_sim/random.h"
+#include "e2e/sim/fault_sim/world.h"
 
 namespace xce::sim::disasters {
 
@@ -29,7 +30,11 @@ enum class Act {
   kRestartDaemon,
   kLoseTwoDisks,
   kRenameHost,
+  kCutOffHost,  // for kCutOffTime
 };
+
+// Long enough for the host's jobs to be given up, and to complete on other hosts.
+inline constexpr uint64_t kCutOffTime = 60 * kSecond;
 
 struct PlannedAct {
   uint64_t time = 0;

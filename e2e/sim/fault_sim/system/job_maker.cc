@@ -104,6 +104,14 @@ void add_rare_options(Dice& dice, JobSpec* spec, JobOptions* options) {
   options->slurm = dice.uses(Feature::kRareOptions, 3);
 }
 
+void let_outlast_lease(const Setup& setup, JobSpec* spec) {
+  spec->requeue = true;
+  Recovery recovery = spec->recovery;
+  recovery.expedite = false;
+  spec->recovery = std::move(recovery);
+  if (spec->time_limit_s != 0) spec->time_limit_s += setup.lease_ms / 1000 + 2;
+}
+
 void make_singleton(JobSpec* spec) {
   spec->comment = std::exchange(spec->name, kSingletonName);
   spec->dependencies = std::vector<Dependency>{{DependencyKind::kSingleton, 0}};
@@ -122,6 +130,8 @@ Behaviour Behaviour::of(const Setup& setup, const JobSpec& spec) {
               : random.one_in(2) ? random.between(5, 60) * kSecond
                                  : random.between(200, 5000) * kMs;
   if (setup.focus == Focus::kQos && spec.options->qos == kSlowQos) made.work += 10 * kSecond;
+  if (setup.has_long_outage && spec.requeue && !spec.recovery->expedite)
+    made.work += (setup.lease_ms + 2000) * kMs;
   if (dice.uses(Feature::kFailures, 2)) made.failing_attempts = dice.between(1, 3);
   made.hangs = dice.uses(Feature::kHangs, 3) &&
                (spec.time_limit_s != 0 || spec.recovery->progress_timeout_s != 0);
@@ -165,6 +175,7 @@ JobSpec make_job(const Setup& setup, Random& random, const std::string& owner, J
   spec.recovery = make_recovery(dice);
   if (dice.uses(Feature::kTimeLimit, 2) || setup.has(Feature::kAccounts))
     spec.time_limit_s = dice.between(2, random.one_in(2) && setup.focus == Focus::kNone ? 8 : 30);
+  if (setup.has_long_outage && (number >> 40) % 3 == 0) let_outlast_lease(setup, &spec);
   if (setup.has(Feature::kQueues)) spec.queue = one_of(random, kQueueNames);
   if (dice.uses(Feature::kQueues, 4)) options.queues = {spec.queue, one_of(random, kQueueNames)};
   if (dice.uses(Feature::kAccounts, setup.focus == Focus::kQos ? 1 : 2))

@@ -128,7 +128,8 @@ void add_step_bursts(Random& random, Plan* plan) {
 
 // At a random time, few jobs that can restart would still run when the lease expires.
 void add_long_outage(Random& random, Plan* plan) {
-  if (!plan->setup.has(Feature::kRequeue) || random.one_in(3)) return;
+  if (!plan->setup.has(Feature::kRequeue) || !random.one_in(3)) return;
+  plan->setup.has_long_outage = true;
   Burst burst{kPlanStart, Moment::kLeasedRunStarted, random.next(), {}};
   burst.events.push_back({0, EventKind::kLongOutage, random.next(), random.below(kSecond)});
   plan->bursts.push_back(std::move(burst));

@@ -161,6 +161,7 @@ struct Setup {
   bool diskless = false, watcher = false, conservative_backfill = false, fair_share = false;
   uint32_t features = 0;
   bool has_roles = false;
+  bool has_long_outage = false;  // some jobs are then made to outlast the lease
   Focus focus = Focus::kNone;
   std::vector<EventKind> kinds;  // that this seed uses
   std::vector<PoolPlan> pools;   // they share the last of the `hosts`
