@@ -242,6 +242,10 @@ std::optional<int> run_in_group(const CommandGroup& group, const std::vector<std
 }
 
 int run_main(std::vector<std::string> args) {
+  if (args.size() == 1 && args[0] == "--version") {  // without building every command
+    print(version_line("xce") + "\n");
+    return kOk;
+  }
   if (const CommandGroup* group = likely_group(args))
     if (const std::optional<int> code = run_in_group(*group, args)) return *code;
   CLI::App app("Submit and manage jobs on an XCE cluster.", "xce");

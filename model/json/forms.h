@@ -176,8 +176,11 @@ void write_member(const JsonField& field, const T& value, To* to) {
 }
 
 // What may be changed of a job, a queue and limits, by the bits of the masks in client.capnp.
-extern const std::vector<std::string> kJobChanges, kQueueChanges, kLimitChanges;
-extern const std::vector<std::string> kReservationChanges;
+// They are functions so that programs do not compute them when they start.
+std::vector<std::string> job_change_keys();
+std::vector<std::string> queue_change_keys();
+std::vector<std::string> limit_change_keys();
+std::vector<std::string> reservation_change_keys();
 
 // Keeps account of which keys of an object are understood.
 class JsonReader {

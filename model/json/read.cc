@@ -18,10 +18,14 @@ namespace xce {
 #define XCE_LIMIT_KEY(member, Name) json_field("Limits", #member, false).name,
 #define XCE_RESERVATION_KEY(member) \
   json_field("Reservation", #member, std::is_same_v<decltype(Reservation::member), int64_t>).name,
-const std::vector<std::string> kReservationChanges = {XCE_RESERVATION_CHANGES(XCE_RESERVATION_KEY)};
-const std::vector<std::string> kJobChanges = {XCE_JOB_CHANGES(XCE_JOB_KEY, XCE_OPTION_KEY)};
-const std::vector<std::string> kQueueChanges = {XCE_QUEUE_CHANGES(XCE_QUEUE_KEY)};
-const std::vector<std::string> kLimitChanges = {XCE_LIMITS_FIELDS(XCE_LIMIT_KEY)};
+std::vector<std::string> reservation_change_keys() {
+  return {XCE_RESERVATION_CHANGES(XCE_RESERVATION_KEY)};
+}
+std::vector<std::string> job_change_keys() {
+  return {XCE_JOB_CHANGES(XCE_JOB_KEY, XCE_OPTION_KEY)};
+}
+std::vector<std::string> queue_change_keys() { return {XCE_QUEUE_CHANGES(XCE_QUEUE_KEY)}; }
+std::vector<std::string> limit_change_keys() { return {XCE_LIMITS_FIELDS(XCE_LIMIT_KEY)}; }
 
 namespace {
 
@@ -211,9 +215,9 @@ JobControl read_job_change(const JsonRequest& from) {
   control.action = JobAction::kModify;
   in.read_member({"ids"}, &control.ids);
   in.read_member({"whole_array"}, &control.whole_array);
-  control.modify_mask = read_changes(kJobChanges, from, &in, &control.modify);
+  control.modify_mask = read_changes(job_change_keys(), from, &in, &control.modify);
   in.finish();
-  if (control.modify_mask == 0) refuse_no_change(kJobChanges);
+  if (control.modify_mask == 0) refuse_no_change(job_change_keys());
   read_queues(&control.modify);
   for (const auto& [key, text] :
        {std::pair{"name", &control.modify.name}, {"queue", &control.modify.queue}})
@@ -229,7 +233,7 @@ QueueControl read_queue_control(const JsonRequest& from) {
   in.read_member({"name"}, &control.queue.name);
   const bool settings =
       control.action == QueueAction::kCreate || control.action == QueueAction::kUpdate;
-  uint64_t mask = settings ? read_changes(kQueueChanges, from, &in, &control.queue) : 0;
+  uint64_t mask = settings ? read_changes(queue_change_keys(), from, &in, &control.queue) : 0;
   if (settings && read_changes({"no_requeue"}, from, &in, &control.queue) != 0)
     mask |= bit_of(QueueChange::requeue);
   in.finish();
@@ -237,7 +241,7 @@ QueueControl read_queue_control(const JsonRequest& from) {
   check_names("allowed_users", control.queue.allowed_users);
   check_names("allowed_groups", control.queue.allowed_groups);
   if (control.action != QueueAction::kUpdate) return control;
-  if (mask == 0) refuse_no_change(kQueueChanges);
+  if (mask == 0) refuse_no_change(queue_change_keys());
   if ((mask & 1 << 5) != 0 && !control.queue.is_default)
     throw BadRequest(code::kDefaultQueueUnset());
   set_changes(mask, &control);
@@ -248,8 +252,8 @@ ReservationControl read_reservation_control(const JsonRequest& from) {
   auto control = read_json<ReservationControl>(from);
   if (control.action != ReservationAction::kUpdate) return control;
   JsonReader in(from);
-  control.mask = read_changes(kReservationChanges, from, &in, &control.reservation);
-  if (control.mask == 0) refuse_no_change(kReservationChanges);
+  control.mask = read_changes(reservation_change_keys(), from, &in, &control.reservation);
+  if (control.mask == 0) refuse_no_change(reservation_change_keys());
   return control;
 }
 
@@ -259,9 +263,9 @@ LimitControl read_limit_control(const JsonRequest& from) {
   bool reset = false;
   in.read_member({"user"}, &control.user);
   in.read_member({"reset"}, &reset);
-  control.mask = read_changes(kLimitChanges, from, &in, &control.limits);
+  control.mask = read_changes(limit_change_keys(), from, &in, &control.limits);
   in.finish();
-  if (control.mask == 0 && !reset) refuse_no_change(kLimitChanges);
+  if (control.mask == 0 && !reset) refuse_no_change(limit_change_keys());
   if (control.mask != 0 && reset) throw BadRequest(code::kLimitsWithReset());
   return control;
 }

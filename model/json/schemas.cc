@@ -327,13 +327,13 @@ void describe_code(const std::string& name, Json* properties) {
 }
 
 Json json_schemas() {
-  Json queue = changes<Queue>(kQueueChanges);
+  Json queue = changes<Queue>(queue_change_keys());
   for (const char* list : {"allowed_users", "allowed_groups", "allowed_accounts", "allowed_qos"})
     queue["properties"][list]["format"] = "limit";  // a request may say "all"
   Json new_queue = queue;
   new_queue["properties"]["name"] = {{"type", "string"}, {"minLength", 1}, {"maxLength", 64}};
   new_queue["required"] = {"name"};
-  const Json reservation = changes<Reservation>(kReservationChanges);
+  const Json reservation = changes<Reservation>(reservation_change_keys());
   Json new_reservation = reservation;
   new_reservation["properties"]["name"] = new_queue["properties"]["name"];
   new_reservation["required"] = {"name"};
@@ -362,12 +362,12 @@ Json json_schemas() {
           {"NewCorrection", new_correction_schema()},
           {"Cluster", written<ClusterStatus>()},
           {"Submission", submission_schema()},
-          {"JobChange", changes<JobSpec>(kJobChanges)},
+          {"JobChange", changes<JobSpec>(job_change_keys())},
           {"NewQueue", new_queue},
           {"QueueChange", queue},
           {"NewReservation", new_reservation},
           {"ReservationChange", reservation},
-          {"LimitsChange", changes<Limits>(kLimitChanges)}};
+          {"LimitsChange", changes<Limits>(limit_change_keys())}};
 }
 
 }  // namespace xce
