@@ -45,6 +45,7 @@ type said struct {
 	Name   string `json:"name,omitempty" doc:"name of the host, queue or user"`
 	Action string `json:"action"`
 
+	Changed     *uint32      `json:"changed,omitempty" doc:"of POST /job-changes: number of jobs that changed"`
 	Notices     []string     `json:"notices,omitempty" doc:"messages to show to the user, for example why some tasks of an array were not changed"`
 	NoticeCodes []noticeCode `json:"notice_codes,omitempty" doc:"the code of each notice, in the same order"`
 }
@@ -68,6 +69,9 @@ func (s *Server) change(ctx context.Context, once *Once, w write) (*saidOutput, 
 	var result said
 	_ = json.Unmarshal(reply, &result) // the change is made, whatever the reply contains
 	w.said.Notices, w.said.NoticeCodes = result.Notices, result.NoticeCodes
+	if w.operation == "jobchange" {
+		w.said.Changed = result.Changed
+	}
 	return &saidOutput{w.said}, nil
 }
 

@@ -178,7 +178,7 @@ class ClientTest(ClusterTest):
         self.assertRaisesRegex(xce.Error, "needs job", self.client.requeue, second)
         self.assertEqual(self.client.requeue(first, failed=True, args=["true"], memory="9M"), 2)
         self.assertEqual(self.client.wait(second, TIMEOUT_S).state, "COMPLETED")
-        self.assertEqual(self.client.job(first + 1).memory_mb, 9)
+        self.assertEqual(self.client.job(first + 2).memory_mb, 9)
         self.assertEqual(self.client.requeue(tags=tags, failed=True), 0)
         self.assertEqual([job.tags for job in self.client.jobs(tags={"run": None})], [tags] * 3)
 
