@@ -91,7 +91,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "No backup has been taken for two days."
-          description: "Run xce backup, and check the timer that should run it."
+          description: "Run xce cluster backup, and check the timer that should run it."
       - alert: XceGpusFailed
         expr: xce_gpus{health="failed"} > 0 and on (job, instance) (xce_raft_role{role="leader"} == 1)
         for: 10m

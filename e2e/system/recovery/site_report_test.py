@@ -35,7 +35,7 @@ class SiteReportTest(unittest.TestCase):
         run("xce", "drain", "n3", "--reason", "=power")
         run("xce", "host", "remove", "n3", "--lost")
         with tempfile.TemporaryDirectory() as folder:
-            run("xce", "backup", f"{folder}/backup")
+            run("xce", "cluster", "backup", f"{folder}/backup")
 
         def last_backup() -> Any:
             return json.loads(run("xce", "cluster", "status", "--json"))["last_backup_time"]

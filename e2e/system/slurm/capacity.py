@@ -47,8 +47,11 @@ def figures(folder: pathlib.Path) -> list[int]:
     """Allocated, down, planned down, idle, planned and reported CPU seconds."""
     hours = "$(date -d -1hour +%FT%H:00)", "$(date -d +1hour +%FT%H:00)"
     cases.sh(f"sacctmgr -i rollup {hours[0]} {hours[1]} || true", folder)  # only Slurm has one
-    report = f"sreport -nP -t sec cluster utilization start={hours[0]} end={hours[1]} 2>/dev/null"
-    return [int(cell) for cell in cases.sh(report, folder).strip().split("|")[1:]]
+    # Slurm's default format shows Planned in the place of PlannedDown.
+    report = f"sreport -nP -t sec cluster utilization start={hours[0]} end={hours[1]}"
+    report += " format=alloc,down,planneddown,idle,planned,reported"
+    said = cases.sh(f"{report} 2>/dev/null", folder)
+    return [int(cell) for cell in said.replace("|", " ").split()]
 
 
 def a_scripted_history(folder: pathlib.Path) -> None:
