@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "frontend/session/job_output.h"
+#include "libxce/files/local_files.h"
 #include "libxce/files/upload.h"
 #include "model/files/manifest.h"
 #include "model/text/words.h"
@@ -21,6 +22,10 @@ absl::StatusOr<std::string> parse_snapshot_id(const std::string& text) {
                                                  " hexadecimal digits; see 'xce job ID'"));
 }
 
+std::string files_words(uint64_t count, uint64_t bytes) {
+  return absl::StrCat(count, count == 1 ? " file (" : " files (", files::size_text(bytes), ")");
+}
+
 }  // namespace
 
 void add_upload_options(CLI::App* app, UploadOptions* options) {
@@ -30,6 +35,18 @@ void add_upload_options(CLI::App* app, UploadOptions* options) {
   add_parsed(app, "--snapshot", &options->snapshot, parse_snapshot_id,
              "run in a new copy of an earlier upload", "ID")
       ->excludes(upload);
+}
+
+absl::Status preview_upload(const UploadOptions& options, bool quiet) {
+  if (options.directory.empty()) return absl::OkStatus();
+  const absl::StatusOr<files::Manifest> found = files::list_local_files(options.directory);
+  if (!found.ok()) {
+    return {found.status().code(), printable(absl::StrCat("cannot upload ", options.directory, ": ",
+                                                          found.status().message()))};
+  }
+  if (!quiet)
+    complain("the snapshot would have " + files_words(found->size(), files::total_bytes(*found)));
+  return absl::OkStatus();
 }
 
 absl::Status upload_for(Session& session, const UploadOptions& options, bool quiet, JobSpec* spec) {
@@ -50,10 +67,9 @@ absl::Status upload_for(Session& session, const UploadOptions& options, bool qui
     return {done.status().code(), absl::StrCat(what, ": ", printable(why))};
   }
   if (!quiet && options.snapshot.empty()) {
-    complain(absl::StrCat("snapshot ", done->snapshot, " has ", done->files,
-                          done->files == 1 ? " file (" : " files (", files::size_text(done->bytes),
-                          "); sent ", done->sent_files, " (", files::size_text(done->sent_bytes),
-                          ")"));
+    complain(absl::StrCat("snapshot ", done->snapshot, " has ",
+                          files_words(done->files, done->bytes), "; sent ", done->sent_files, " (",
+                          files::size_text(done->sent_bytes), ")"));
   }
   spec->work_dir =
       done->work_dir + (options.subdirectory.empty() ? "" : "/") + options.subdirectory;

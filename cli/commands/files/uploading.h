@@ -21,6 +21,9 @@ struct UploadOptions {
 
 void add_upload_options(CLI::App* app, UploadOptions* options);
 
+// For a dry run: says what an upload would contain, and sends nothing.
+absl::Status preview_upload(const UploadOptions& options, bool quiet);
+
 // Sets the job's working directory and snapshot, if the options ask for that. Deletions are
 // reported even with `quiet`.
 absl::Status upload_for(Session& session, const UploadOptions& options, bool quiet, JobSpec* spec);

@@ -164,6 +164,7 @@ bool refuses_job(const absl::Status& status) {
 absl::StatusOr<int> run_dry(const Context& context, const SubmitCommand& command,
                             const JobSpec& spec, Submission* job) {
   constexpr int kDeadlineMs = 5000;
+  RETURN_IF_ERROR(preview_upload(command.upload, command.quiet));
   Connection connection = context.connection;
   if (!connection.deadline_given) connection.deadline_ms = kDeadlineMs;
   const auto session = Session::open(connection);

@@ -172,7 +172,8 @@ class UploadTest(FilesTest):
     def test_a_failed_upload_submits_nothing(self):
         before = self.run_ok("xce jobs --all --json | grep -o '\"id\"' | wc -l")
         self.refused("xce submit --upload nowhere -- true", USAGE, "No such file")
-        self.run_ok("truncate -s 1T huge")
+        self.run_ok("truncate -s 1T huge; xce submit --dry-run --upload . -- true")
+        self.assertIn("would have 1 file (1.0 TiB)", self.errors)
         self.refused(
             "xce submit --upload . -- true", 1, "limit is 64.0 MiB; the largest part is huge"
         )
