@@ -122,7 +122,7 @@ TEST_F(SchedulerSessionTest, AnAnswerFromBeforeTheStateWasTakenIsAskedForAgain) 
     port_.reconnect(false);
     EXPECT_EQ(session_.sync(), 0);
   };
-  Fifo<Decision> decisions(1);
+  Fifo<Decision> decisions(1, [] {});
   PublisherOptions options;
   options.idle_ms = 1;
   std::unique_ptr<Publisher> publisher;
