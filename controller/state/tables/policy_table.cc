@@ -126,7 +126,7 @@ Policy& PolicyTable::put(Policy policy, const std::function<void()>& on_host) {
   const uint64_t tree = account_tree_ + (moves ? 1 : 0);
   remove(key);
   account_tree_ = tree;
-  ++counts_[static_cast<size_t>(policy.kind)];
+  ++counts_.at(static_cast<size_t>(policy.kind));
   if (policy.kind == PolicyKind::kTopology) index_topology(policy.topology, on_host);
   if (policy.kind == PolicyKind::kAssociation) index_association(of, true);
   if (of.is_default && !of.user.empty()) defaults_[of.user] = of.account;

@@ -78,7 +78,8 @@ class PolicyTable {
   std::map<std::string, Policy> all_;
   std::map<std::string, std::string> defaults_;  // of users
   std::map<std::string, uint64_t> used_;         // licences, also of those that are not told of
-  std::array<size_t, 5> counts_{};               // of each kind
+  // Of each kind.
+  std::array<size_t, static_cast<size_t>(PolicyKind::kScheduling) + 1> counts_{};
   Rare<Topology> topology_;
   ByHost<size_t> racks_;  // the position in topology_->racks
   std::map<std::string, std::set<std::string>> pool_hosts_;
