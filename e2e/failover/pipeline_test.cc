@@ -90,7 +90,8 @@ class Pipeline : public ClusterTest {
     submit({"--wait", "--array", "1-75", path("large.sh")});
     const auto is_archived = [this] {
       xce({"kill", submit({"--hold", "--", "true"})});
-      const Finished listed = xce({"jobs", "--all", "--json", "--tag", "run=rna7"});
+      const Finished listed =
+          xce({"jobs", "--all", "--json", "--name", "stage.sh", "--state", "ended"});
       return listed.code == 0 && !absl::StrContains(listed.out, "rna7");
     };
     ASSERT_TRUE(wait_until(is_archived, kLimit));

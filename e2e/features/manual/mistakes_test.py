@@ -275,7 +275,7 @@ class MistakesTest(messages_test.ShellTest):
             self.assertIn(message, self.sh(f"xce requeue {other} --script fix.sh", succeeds=False))
 
     def test_an_administrators_requeue_keeps_the_owner_and_leaks_no_environment(self) -> None:
-        body = json.dumps({"user": "daemon", "hold": True, "script": "#!/bin/sh\n"})
+        body = json.dumps({"user": "daemon", "hold": True, "script": "#!/bin/sh\n", "env": ["A=b"]})
         headers = '-H "Authorization: Bearer $(xce login)" -H "Content-Type: application/json"'
         job = json.loads(self.sh(f"curl -sSf {headers} -d '{body}' $API/api/v1/jobs"))["id"]
         self.sh(f"xce kill {job}")
