@@ -44,7 +44,7 @@ func TestNoKeyLosesItsRestrictionSilently(t *testing.T) {
 	// Without a value, these grant nothing, keep a default limit, or stop the server from working.
 	harmless := strings.Fields(`listen log_level controller_metrics exit_if_unreachable data_dir
 		https limits backend auth.portals auth.oidc issuer client_id client_secret_file public_url
-		scopes admins admin_groups groups_claim auth.slurm_tokens`)
+		scopes admins admin_groups groups_claim auth.slurm_tokens service_domain`)
 	for _, key := range keysOf(reflect.TypeFor[Config](), "") {
 		name := strings.TrimPrefix(key, "auth.oidc.")
 		section, _, _ := strings.Cut(key, ".")
