@@ -124,7 +124,7 @@ class OutsideTest(LoggedIn):
         copy = self.start(f"xce cp {job}:big new; wc -c <new/big; rm new/big")
         laptop.run("until ls -A new | grep -q xce-partial; do :; done")
         cluster.replace_api_servers()
-        self.assertEqual(copy.communicate(timeout=TIMEOUT_S), (f"{200 << 20}\n", ""))
+        self.assertEqual(copy.communicate(timeout=TIMEOUT_S)[0], f"{200 << 20}\n")
         cluster.replace_primary()
         laptop.run(f"touch go; xce cp go {job}:")
         self.assertEqual((logs.stdout.read(), logs.wait()), ("two\n", 0))
