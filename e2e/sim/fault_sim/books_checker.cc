@@ -103,18 +103,26 @@ BooksChecker::Reading BooksChecker::reading_of(const state::State& state) {
 void BooksChecker::begin_with(const state::State& state) { before_ = reading_of(state); }
 
 void BooksChecker::applied(const Entry& entry, const state::State& state) {
+  const auto corrects = [](const Command& one) {
+    return std::holds_alternative<LedgerCorrection>(one.op);
+  };
+  is_corrected_ =
+      is_corrected_ || std::any_of(entry.commands.begin(), entry.commands.end(), corrects);
+  if (before_.has_books && state.now_ms() / 1000 == before_.now_s &&
+      state.ledger().head().clock_offset_ms == before_.clock_offset_ms) {
+    before_.rates = rates_of_hosts(state);  // the sums are compared once per second
+    return;
+  }
   Reading now = reading_of(state);
   if (before_.has_books) {
     if (before_.is_present && now.is_present && now.clock_offset_ms == before_.clock_offset_ms &&
         now.now_s >= before_.now_s)
       check_capacity(now);
-    const auto corrects = [](const Command& one) {
-      return std::holds_alternative<LedgerCorrection>(one.op);
-    };
-    if (std::none_of(entry.commands.begin(), entry.commands.end(), corrects)) check_losses(now);
+    if (!is_corrected_) check_losses(now);
     check_past(state, now);
   }
   before_ = std::move(now);
+  is_corrected_ = false;
 }
 
 void BooksChecker::check_capacity(const Reading& now) const {

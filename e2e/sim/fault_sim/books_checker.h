@@ -37,7 +37,8 @@ class BooksChecker {
 
   World* const world_;
   Reading before_;
-  int64_t past_until_s_ = 0;  // the latest whole hour, and the capacity before it
+  bool is_corrected_ = false;  // the usage, since that reading
+  int64_t past_until_s_ = 0;   // the latest whole hour, and the capacity before it
   Sums past_;
 };
 

@@ -13,10 +13,6 @@ using Sums = std::map<std::string, uint64_t>;
 
 class Capacity : public testing::Test, public BilledCluster {
  protected:
-  void SetUp() override {
-    if (!rule::kBooks.holds_at(state.version())) GTEST_SKIP() << "this version has no books";
-  }
-
   void serve(int64_t minutes) {
     for (int64_t i = 0; i < minutes; ++i) pass(60'000);
   }
