@@ -52,7 +52,7 @@ class LoggedIn(unittest.TestCase):
 
     def start(self, script, **streams):
         process = self.enterContext(laptop.start(script, **streams))
-        self.addCleanup(process.terminate)
+        self.addCleanup(process.kill)
         return process
 
     def exchange(self, process, line):
@@ -152,9 +152,11 @@ class OutsideTest(LoggedIn):
 
     def test_a_terminal_survives(self):
         keyboard, terminal = pty.openpty()
-        shell = self.start("exec xce run --pty -- sh", stdin=terminal)
-        os.write(keyboard, b"n=41; tty\r")
-        wait_until("it has a terminal", lambda: "/dev/pts/" in shell.stdout.readline())
+        command = "exec setsid --ctty xce run --pty -- sh -c 'tty; exec sh'"
+        shell = self.start(command, stdin=terminal)
+        self.assertIn("/dev/pts/", shell.stdout.readline())
+        os.write(keyboard, b"n=41; echo n is $n\r")
+        wait_until("it answers", lambda: "n is 41" in shell.stdout.readline())
         break_everything()
         os.write(keyboard, b"exit $((n + 1))\r")
         self.assertEqual(shell.wait(TIMEOUT_S), 42)
@@ -212,7 +214,8 @@ class OutsideTest(LoggedIn):
 
     def test_a_logout_ends_streams_and_leaves_nothing(self):
         self.assert_streams_end(lambda: laptop.run("xce logout"), "logged out")
-        laptop.run("test ! -e .config/xce/login; ! pgrep -u me -x xce_tunnel")
+        laptop.run("test ! -e .config/xce/login")
+        wait_until("xce_tunnel exits", lambda: laptop.attempt("pgrep -r R,S -x xce_tunnel")[0] == 1)
 
     def test_a_refused_login_keeps_the_present_one(self):
         self.assertIn("requires the role user", laptop.log_in(cluster.token("viewer"))[2])
@@ -261,4 +264,8 @@ if __name__ == "__main__":
     if jupyter:
         world.share(jupyter, "jupyter")
     words = [word for word in sys.argv if word != "--jupyter"]
-    unittest.main(argv=words, defaultTest="JupyterTest" if jupyter else "OutsideTest", verbosity=2)
+    tests = "JupyterTest" if jupyter else "OutsideTest"
+    run = unittest.main(argv=words, defaultTest=tests, verbosity=2, warnings="ignore", exit=False)
+    if not run.result.wasSuccessful():
+        os.system(f"tail -n 20 {world.SITE}/*.log")
+        sys.exit(1)

@@ -78,6 +78,9 @@ def install() -> None:
     sshd = Path(pwd.getpwuid(0).pw_dir) / ".cache/xce/sshd/usr"  # from `tools/setup.sh system`
     share(sshd / "sbin/sshd", "bin/sshd")
     _sh(f"mount --bind {sshd}/lib/openssh /usr/lib/openssh")
+    # As systemd mounts it. sshd needs the group tty, and only root could change that.
+    _sh("mount -t devpts -o gid=5,mode=620,ptmxmode=666 devpts /dev/pts")
+    _sh("mount --bind /dev/pts/ptmx /dev/ptmx")
     shutil.copytree(ROOT / "python/xce", PREFIX / "python/xce")
 
 
@@ -115,7 +118,7 @@ class Cluster:
             self.launcher.start_controller(name)
         self.launcher.start_scheduler("scheduler")
         for name in ("n1", "n2"):
-            self.launcher.start_worker(name, "--cpus=4", "--cgroups=off")
+            self.launcher.start_worker(name, "--cpus=4", "--cgroup=none")
         for name in API_SERVERS:
             self._start_api_server(name)
         wait_until(
@@ -131,7 +134,8 @@ class Cluster:
             API_SERVER,
             *(f"--listen={API_SERVERS[name]}:443", f"--peers={self.launcher.masters}"),
             *(f"--https-cert={PREFIX}/web.crt", "--https-key=web.key", "--auth-key=token.key"),
-            *(f"--port-file={ready}", *self.launcher.tls_flags("apiserver", name)),
+            *(f"--name={name}", f"--port-file={ready}"),
+            *self.launcher.tls_flags("apiserver", name),
         )
         wait_until(f"{name} listens", ready.exists)
 
