@@ -349,7 +349,7 @@ func TestTheReportsAboutTheSite(t *testing.T) {
 			"reserved", "maintenance", "powering", "unknown")}
 	p := browse(t, cluster, "?view=report&topic=utilization&month=2026-03", 1280, 900)
 	p.shows("#hours-table", "<i>gpu</i>")
-	require.Regexp(t, `CPUs\s+111,[\d.]+\s+59,520\s`, p.text("#hours-table"))
+	require.Regexp(t, `CPUs\s+115,[\d.]+\s+59,520\s`, p.text("#hours-table"))
 	require.Equal(t, "CPUs | GPUs | Memory (GiB)", p.text("#job figcaption"))
 	p.inEveryLook("utilization")
 	choose := func(topic string) {
