@@ -96,6 +96,7 @@ void Oracle::apply_to_model(uint64_t index, std::string_view bytes) {
     if (job == nullptr || job->id <= last_job_) continue;
     if (job->spec.user == Mallory::kName || job->spec.step) continue;
     if (!job->spec.options->calendar.empty()) continue;  // its runs share a name
+    if (!job->spec.options->service.empty()) continue;   // so do replicas: see check_services()
     last_job_ = job->id + job->tasks - 1;
     // Singletons share a name too, but each has its own comment.
     const auto [it, fresh] = names_.emplace(job->spec.name + job->spec.comment.get(), job->id);
