@@ -54,6 +54,19 @@ LaterHosts::LaterHosts(View* view, const ClaimTable& claims, size_t* work)
     if (const JobId id = host.instance_of_pool->for_job; id != 0) awaiting_.insert(id);
     booting_.push_back(std::move(host));
   }
+  for (const auto& [name, entry] : view_.pool_hosts().all()) {
+    if (const JobId id = entry.host.instance_of_pool->for_job; id != 0) with_hosts_.insert(id);
+  }
+}
+
+std::optional<Where> LaterHosts::without_hosts_of_others(JobId id, const Where& where) const {
+  if (with_hosts_.size() < 2 || with_hosts_.count(id) == 0) return std::nullopt;
+  return where.only([&view = view_, id](const HostSlot& slot) {
+    const Host* const host = view.pool_hosts().find(slot.name);
+    const JobId owner = host == nullptr ? 0 : host->instance_of_pool->for_job;
+    const JobRecord* const other = owner == 0 || owner == id ? nullptr : view.find(owner);
+    return other == nullptr || other->place != Place::kReady;
+  });
 }
 
 bool LaterHosts::may_help(const ClassKey& key) {
@@ -100,7 +113,8 @@ std::optional<LaterHosts::Found> LaterHosts::find_with(const Candidate& job, boo
   }
   work_ += kWorkOfNewHost * assumed.size() + claimed.size();
 
-  const Where where = allowed_hosts(view_, key, &work_);
+  Where where = allowed_hosts(view_, key, &work_);
+  if (only_own) where = without_hosts_of_others(job.id, where).value_or(where);
   std::set<const HostSlot*> beyond_room;
   for (const auto& [room, offered] : names) {
     size_t taken = std::count_if(room->names.begin(), room->names.end(), is_claimed);

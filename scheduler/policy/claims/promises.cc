@@ -126,7 +126,10 @@ void Promises::settle_limited(const Waiting& limited) {
     } else {
       settle_one(waiting);
     }
-    if (schedule_.claims().has(job.id, Claim::kPromise)) return;
+    if (!schedule_.claims().has(job.id, Claim::kPromise)) continue;
+    // Only a promise that began within the job's limits outlasts the pass.
+    if (earlier_ms == 0) take_earlier_promise(&view_, job);
+    return;
   }
 }
 

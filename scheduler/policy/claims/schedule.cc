@@ -399,6 +399,11 @@ bool Schedule::promise(const Candidate& job, const Where& where) {
   return false;
 }
 
+void Schedule::promise_beyond_limit(const Candidate& job) {
+  promises_.add_limited(job);
+  if (options_.backfill == Backfill::kNone && closed_by_ == 0) close_for(job, Where());
+}
+
 std::vector<HostSize> Schedule::sizes_open_to_promise(const ClassKey& key) {
   if (options_.backfill == Backfill::kConservative &&
       claims_.of_kind(Claim::kPromise).size() >= options_.max_reservations) {

@@ -97,6 +97,8 @@ class Schedule {
   void note_turn_of_claimant(JobId id);
   // The job waits for hosts or licenses. True: the next job of its class should get a place too.
   bool promise(const Candidate& job, const Where& where);
+  // The same for a job that waits for a limit. See Promises::add_limited().
+  void promise_beyond_limit(const Candidate& job);
   // The sizes of the hosts on which a plain job in this class's queue could still get a promise.
   std::vector<HostSize> sizes_open_to_promise(const ClassKey& key);
 

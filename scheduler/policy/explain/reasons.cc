@@ -489,6 +489,10 @@ class Collector {
     const ClassKey& key = *cls.key;
     const Reason reason = explain_refusal(view_, key, refusal, &looks_);
     note_reserved(key, reason.why);
+    // Its limits cover none of the hosts, but only while other jobs run.
+    const bool is_limited = reason.why == Why::kQueueLimit || reason.why == Why::kAccountLimit ||
+                            reason.why == Why::kQosLimit;
+    if (is_limited && refusal.rule != Refusal::kLimit && !has_first_in_line_) may_be_passed_ = true;
     const bool is_first = !has_first_in_line_ && reason.why == Why::kResources;
     if (is_first) {
       has_first_in_line_ = true;

@@ -165,7 +165,7 @@ TEST(Reasons, HaveCodesAndArguments) {
   s.round();
   EXPECT_TRUE(s.coded_reason(2).is(code::kAtRunningJobLimit));
   EXPECT_THAT(s.coded_reason(2).arguments(), ElementsAre("queue", "x", "1"));
-  EXPECT_THAT(s.reason(3), HasSubstr("; next in line"));
+  EXPECT_THAT(s.reason(3), testing::Not(HasSubstr("; next in line"))) << "job 2 may go first";
   EXPECT_TRUE(s.coded_reason(3).is(code::kWaitingForCpus));
   EXPECT_EQ(argument_of(s.coded_reason(3), "available"), "2");
   EXPECT_TRUE(s.coded_reason(4).is(code::kNoHostHasCpus));

@@ -39,9 +39,13 @@ Fit FreeRoom::beside_reservations(const Candidate& job, const Where& where) {
   return fit.refusal ? schedule.fit_now(job, where) : fit;
 }
 
+// A job that took the hosts that were started for another would make the pool start more.
 Fit FreeRoom::on_joined_hosts(const Candidate& job, const Where& where) {
-  return fit_on_joined_hosts(state_.view, where,
-                             [&](const Where& some) { return beside_reservations(job, some); });
+  const auto fit = [&](const Where& some) { return beside_reservations(job, some); };
+  if (const auto own = state_.schedule.later_hosts().without_hosts_of_others(job.id, where)) {
+    if (Fit found = fit_on_joined_hosts(state_.view, *own, fit); !found.refusal) return found;
+  }
+  return fit_on_joined_hosts(state_.view, where, fit);
 }
 
 // A job with a minimum time gets the most whole minutes above that minimum that fit.

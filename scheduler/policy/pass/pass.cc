@@ -246,10 +246,7 @@ class Pass::Turns {
         if (++claims_of_[job.key] < options_.max_claims) walk_.follow();
         return waits(cls, refusal);
       }
-      if (options_.backfill != Backfill::kNone &&
-          (is_near_front() || view_.claims().count(job.id) != 0)) {
-        schedule_.promises().add_limited(job);
-      }
+      if (is_near_front() || view_.claims().count(job.id) != 0) schedule_.promise_beyond_limit(job);
     }
     if (refusal.rule == Refusal::kKeptLimit) return waits(cls, refusal);
 
