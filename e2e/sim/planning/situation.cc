@@ -249,7 +249,14 @@ bool Situation::might_preempt(const Request& job) const {
 }
 
 bool Situation::may_take_room(const Waiter& job) const {
-  return job.competes() || (job.usable_hosts.any() && might_preempt(job));
+  // It keeps a promise while a job that has passed it fills its limit.
+  const auto has_passed = [&](const Tenant& other) {
+    const bool is_of_its_array = job.job->array_id != 0 && other.job->array_id == job.job->array_id;
+    return !is_of_its_array && other.job->start_ms >= job.job->submit_ms &&
+           rules.share_a_limit(other, job);
+  };
+  return job.competes() || (job.usable_hosts.any() &&
+                            (might_preempt(job) || absl::c_any_of(world.tenants, has_passed)));
 }
 
 const Association* Situation::sure_claim(const Waiter& job) const {
