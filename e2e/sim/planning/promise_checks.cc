@@ -62,6 +62,7 @@ int64_t promised_ms(const Situation& now, const Waiter& job, const OwedRoom& roo
   };
   const int64_t time_ms = earliest_room_ms(now, room.world, job, is_victim, is_covered);
   if (!job.is_limited) return time_ms;
+  if (!job.outwaits_limit) return kNoTime;
   // It has a promise only if the limit is free by the earliest time at which it could have hosts.
   const auto may_be_victim = [&](const Tenant& other) { return now.might_preempt(job, other); };
   const auto has_any = [&](const World&, const World& left, const Placement&) {

@@ -90,7 +90,7 @@ class SiteRun {
 
  private:
   Situation situation(const std::vector<LineEntry>& line) {
-    return {cluster_.state(), site_, line, &result_.exemptions};
+    return {cluster_.state(), site_, line, &result_.exemptions, &competitors_};
   }
 
   // Whether hosts or time limits have changed in this tick.
@@ -221,6 +221,7 @@ class SiteRun {
     const Claimants& claimants = preemptions_.claimants();
     if (!now.exempts(Exemption::kRoomIsMade, is_claimant(claimants, *job)))
       check_turn(now, started, claimants);
+    competitors_.erase(dispatch.job);
     latest_starts_.on_start(dispatch.job);
     preemptions_.on_start(now, started);
     bills_.charge_start(now, started);
@@ -317,6 +318,7 @@ class SiteRun {
   KeptPools kept_pools_;
   Bills bills_;
   std::set<std::string> kinds_;
+  std::set<JobId> competitors_;
   bool has_estimated_ = false, has_asked_why_ = false;
   std::map<JobId, int64_t> estimates_;  // of the jobs that have not started since
   SiteResult result_;

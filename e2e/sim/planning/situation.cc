@@ -69,8 +69,13 @@ bool is_covered_with_other_cards(const World& world, const Rules& rules, const W
 }  // namespace
 
 Situation::Situation(const state::State& state, const Site& site,
-                     const std::vector<LineEntry>& entries, Exemptions* exemptions)
-    : state(state), site(site), rules(&state.policies()), exemptions_(exemptions) {
+                     const std::vector<LineEntry>& entries, Exemptions* exemptions,
+                     std::set<JobId>* competitors)
+    : state(state),
+      site(site),
+      rules(&state.policies()),
+      exemptions_(exemptions),
+      competitors_(competitors) {
   world.time_ms = state.now_ms();
   world.queues = &state.queues();
   world.policies = &state.policies();
@@ -104,6 +109,7 @@ void Situation::set_line(const std::vector<LineEntry>& entries) {
     job.reserved_until_ms = job.is_examined ? 0 : world.time_ms;
     if (job.is_examined) examine(&job);
     if (!job.is_examined || job.usable_hosts.any()) job.usable_hosts |= hosts;
+    if (competitors_ != nullptr && job.competes()) competitors_->insert(job.id);
     line.push_back(std::move(job));
   }
   overdue_after_ms_ = std::min(longest_ms, site.order.overdue_after_s * 1000);
@@ -194,7 +200,9 @@ void Situation::examine(Waiter* job) const {
     judge(fewer);
   }
   job->is_limited = job->is_limited && !is_covered_with_other_cards(with_pool, rules, *job);
-  const int64_t start_ms = job->is_limited ? earliest_start_ms(world, *job) : kNoTime;
+  if (!job->is_limited || site.order.backfill == SiteOrder::kNone) return;
+  job->may_keep_promise = competitors_ == nullptr || competitors_->count(job->id) != 0;
+  const int64_t start_ms = earliest_start_ms(world, *job);
   if (start_ms == kNoTime || start_ms == world.time_ms) return;
   const World later = world.at(start_ms);
   job->outwaits_limit = absl::c_any_of(placements(later, *job), [&](const Placement& hosts) {

@@ -34,19 +34,24 @@ struct Waiter : Request {
   bool may_be_limited = false;    // by a limit, on some hosts
   // It is limited, but no longer at the later time at which it has hosts. It then has a promise.
   bool outwaits_limit = false;
+  bool may_keep_promise = false;  // that it got before it was limited
   int64_t reserved_until_ms = 0;  // on an idle cluster, reservations let it start then
   // In a large site, only the first jobs of each queue are. The others may need all its hosts.
   bool is_examined = true;
 
   // Whether it may be waiting for hosts, so that later jobs must make way for it.
-  bool competes() const { return usable_hosts.any() && (!is_limited || outwaits_limit); }
+  bool competes() const {
+    return usable_hosts.any() && (!is_limited || outwaits_limit || may_keep_promise);
+  }
 };
 
 // Valid until the state changes.
 class Situation {
  public:
+  // `competitors` collects the waiting jobs that have competed for hosts at any time. If it is null,
+  // any job may have.
   Situation(const state::State& state, const Site& site, const std::vector<LineEntry>& line,
-            Exemptions* exemptions = nullptr);
+            Exemptions* exemptions = nullptr, std::set<JobId>* competitors = nullptr);
   Situation(const Situation&) = delete;  // its worlds refer to its hosts
   Situation& operator=(const Situation&) = delete;
 
@@ -97,6 +102,7 @@ class Situation {
   bool is_free_in_time(const Waiter& job) const;
 
   Exemptions* const exemptions_;
+  std::set<JobId>* const competitors_;
   std::deque<Machine> machines_;
   int64_t overdue_after_ms_ = 0;
 };
