@@ -200,7 +200,7 @@ void Situation::examine(Waiter* job) const {
     judge(fewer);
   }
   job->is_limited = job->is_limited && !is_covered_with_other_cards(with_pool, rules, *job);
-  if (!job->is_limited || site.order.backfill == SiteOrder::kNone) return;
+  if (!job->is_limited) return;
   job->may_keep_promise = competitors_ == nullptr || competitors_->count(job->id) != 0;
   const int64_t start_ms = earliest_start_ms(world, *job);
   if (start_ms == kNoTime || start_ms == world.time_ms) return;
@@ -257,14 +257,7 @@ bool Situation::might_preempt(const Request& job) const {
 }
 
 bool Situation::may_take_room(const Waiter& job) const {
-  // It keeps a promise while a job that has passed it fills its limit.
-  const auto has_passed = [&](const Tenant& other) {
-    const bool is_of_its_array = job.job->array_id != 0 && other.job->array_id == job.job->array_id;
-    return !is_of_its_array && other.job->start_ms >= job.job->submit_ms &&
-           rules.share_a_limit(other, job);
-  };
-  return job.competes() || (job.usable_hosts.any() &&
-                            (might_preempt(job) || absl::c_any_of(world.tenants, has_passed)));
+  return job.competes() || (job.usable_hosts.any() && might_preempt(job));
 }
 
 const Association* Situation::sure_claim(const Waiter& job) const {

@@ -70,7 +70,7 @@ class Situation {
   // Whether the job may have a right to preempt `victim`, or any running job.
   bool might_preempt(const Request& job, const Request& victim) const;
   bool might_preempt(const Request& job) const;
-  // Whether it may be waiting for hosts, may preempt for its limit, or may keep a promise.
+  // Whether it may be waiting for hosts, or may preempt for its limit.
   bool may_take_room(const Waiter& job) const;
   // The account whose guarantee covers the job however large it turns out, or null.
   const Association* sure_claim(const Waiter& job) const;
