@@ -34,6 +34,7 @@ var sampleBodies = map[string]string{
 	"add-controller": `{"id": 4, "host": "d", "port": 9990}`, "create-queue": `{"name": "q"}`, "change-queue": `{"priority": 1}`, "change-limits": `{"jobs": 5}`,
 	"reboot-hosts": `{"all": true}`, "cancel-reboots": `{"hosts": ["h"]}`,
 	"dry-run-submission": `{"command": ["true"]}`,
+	"dry-run-job-change": `{"action": "kill", "ids": [1]}`, "change-jobs": `{"action": "requeue", "tags": ["run=7"]}`,
 	"parse-submission": `{"script": "#!/bin/sh\n#XCE -c 2", "options": {"memory": "1G"}}`,
 	"put-accounts":     `{"shares": 2}`, "put-account-user": `{"default": true}`, "put-qos": `{"priority": 1}`, "put-licenses": `{"total": 2}`,
 	"put-topology": `{"racks": [{"location": "r1", "hosts": "n[1-2]"}]}`,

@@ -208,6 +208,9 @@ func (f *fake) answer(operation string, request any) (any, error) {
 		return Plan{Starts: []PlannedStart{{JobID: 1, Hosts: []string{"h"}}}}, nil
 	case "why", "dryrun":
 		return Outlook{Hosts: []string{"h"}, Obstacles: []Obstacle{}, Suggestions: []Suggestion{}}, nil
+	case "jobchange_dryrun":
+		effect := JobEffect{JobID: 1, Tasks: 1, State: "PENDING", Effect: "cancelled", Arguments: map[string]string{}}
+		return ChangePreview{Effects: []JobEffect{effect}, Digest: "1"}, nil
 	case "correctionlist":
 		return object{"corrections": []any{whole("Correction", object{"user": request.(*correctionFilter).User})}}, nil
 	case "tokenlist":
