@@ -3,7 +3,6 @@
 #include <atomic>
 #include <filesystem>
 #include <fstream>
-#include <future>
 #include <map>
 #include <random>
 #include <string>
@@ -12,7 +11,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
+#include "absl/synchronization/notification.h"
 #include "e2e/framework/fixture.h"
 #include "e2e/framework/run.h"
 
@@ -23,7 +22,6 @@ constexpr int kSamples = 500;
 constexpr int kStages = 3;
 constexpr int kFailuresPerStage = 5;  // in each round
 constexpr milliseconds kLimit{180000};
-constexpr int kCommand = 9;  // as a node of the proxy
 constexpr char kMarker[] = "REPAIR=in-progress";
 
 // Records each run, and whether its input was there.
@@ -102,33 +100,25 @@ class Pipeline : public ClusterTest {
   // Kills the primary when it has answered the write, which follows the dry run.
   Finished requeue_through_failover() {
     const int primary = cluster_->wait_primary(-1, kLimit);
-    std::atomic<int> requests = 0;
+    const std::string address = cluster_->address(primary);
+    int requests = 0;
     std::atomic<bool> is_answered = false;
+    absl::Notification has_ended;
     Proxy proxy;
-    std::vector<std::string> masters;
-    for (int node = 0; node < 3; ++node) {
-      const std::string address = cluster_->address(node);
-      const auto port = static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)));
-      masters.push_back(absl::StrCat("127.0.0.1:", proxy.add_link(kCommand, node, port)));
-      // A standby's redirect would lead past the proxy.
-      if (node != primary) proxy.set_link(kCommand, node, LinkMode::kCut);
-    }
-    proxy.set_delay(milliseconds(100));
+    const auto port = static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)));
+    const std::string masters = absl::StrCat("127.0.0.1:", proxy.add_link(0, 1, port), ",",
+                                             cluster_->address((primary + 1) % 3), ",",
+                                             cluster_->address((primary + 2) % 3));
     proxy.set_tap([&](uint64_t, bool is_answer, const std::string& bytes) {
       if (!is_answer && absl::StrContains(bytes, kMarker)) ++requests;
-      if (is_answer && requests >= 2) is_answered = true;
+      if (!is_answer || requests < 2 || is_answered.exchange(true)) return;
+      cluster_->controller(primary).kill9();
+      has_ended.WaitForNotification();  // which holds the answer back
     });
-    auto command = std::async(std::launch::async, [&] {
-      return xce({"requeue", "--tag", "run=rna7", "--failed", "--env", kMarker},
-                 absl::StrJoin(masters, ","));
-    });
-    while (!is_answered && command.wait_for(milliseconds(1)) != std::future_status::ready) continue;
-    proxy.set_link(kCommand, primary, LinkMode::kCut);
-    cluster_->controller(primary).kill9();
-    proxy.heal();
-    const Finished done = command.get();
-    EXPECT_TRUE(is_answered);
-    EXPECT_TRUE(cluster_->start_controller(primary).ok());
+    const Finished done =
+        xce({"requeue", "--tag", "run=rna7", "--failed", "--env", kMarker}, masters);
+    has_ended.Notify();
+    EXPECT_TRUE(is_answered && cluster_->start_controller(primary).ok());
     return done;
   }
 
