@@ -202,7 +202,9 @@ class UploadTest(FilesTest):
         self.assertEqual([file.read_text() for file in store.glob("contents/*")], ["new\n"])
 
     def test_a_service_without_replicas_keeps_its_copy(self):
-        self.run_ok("touch a; xce serve --name idle --upload . -- sleep 600; xce serve scale idle 0")
+        self.run_ok(
+            "touch a; xce serve --name idle --upload . -- sleep 600; xce serve scale idle 0"
+        )
         self.addCleanup(self.run_ok, "xce serve stop idle")
         replicas = "xce serve show idle --json"
         wait_until("none is left", lambda: not json.loads(self.run_ok(replicas))["replicas"])
