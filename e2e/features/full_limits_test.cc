@@ -108,12 +108,12 @@ class FullLimits : public ClusterTest, public testing::WithParamInterface<uint32
   }
   void scale_limits() {
     const Limits usual = use_of_owner().limits;
-    const Finished set = run(
-        "cli/xce",
-        {"--masters", cluster_->masters(), "limits", "set",
-         absl::StrCat("jobs=", usual.jobs * scale_), absl::StrCat("bytes=", usual.bytes * scale_),
-         absl::StrCat("watches=", usual.watches * scale_)},
-        {}, "", kPatience);
+    const Finished set = run("cli/xce",
+                             {"--masters", cluster_->masters(), "limits", "set",
+                              absl::StrCat("jobs=", usual.jobs * scale_),
+                              absl::StrCat("bytes=", (usual.bytes >> 20) * scale_, "M"),
+                              absl::StrCat("watches=", usual.watches * scale_)},
+                             {}, "", kPatience);
     ASSERT_EQ(set.code, 0) << set.err;
   }
 
