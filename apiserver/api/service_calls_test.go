@@ -109,6 +109,7 @@ func TestAServiceGetsOnlyItsCallersAndNeverTheirTokens(t *testing.T) {
 		w.Header().Set("Set-Cookie", "a=b; Path=/; domain =localhost")
 		_ = r.Header.Write(w)
 	})
+	s.awaitReport("1 ready")
 	w := s.call("GET", "", "bob", "X-Xce-User", "root", "X_Xce_User", "root")
 	require.Equal(t, 200, w.Code)
 	require.Contains(t, w.Body.String(), "X-Xce-User: bob")
@@ -128,6 +129,7 @@ func TestAServiceGetsOnlyItsCallersAndNeverTheirTokens(t *testing.T) {
 func TestAPageOfAnotherOriginCannotUseABrowsersPassword(t *testing.T) {
 	s := newServed(t)
 	s.addReplica(func(http.ResponseWriter, *http.Request) {})
+	s.awaitReport("1 ready")
 	browse := func(name, value string) int {
 		return s.do("GET", "/", "", "Host", serviceHost, "Authorization", "Basic eDphbm4=", name, value).Code
 	}
@@ -177,6 +179,7 @@ func TestAWebSocketKeepsARetiringReplicaBusyAndEndsWithTheRightToCall(t *testing
 		_, _ = io.WriteString(conn, "HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
 		_, _ = io.Copy(conn, conn)
 	})
+	s.awaitReport("1 ready")
 	conn, err := net.Dial("tcp", strings.TrimPrefix(s.front.URL, "http://"))
 	require.NoError(t, err)
 	defer func() { _ = conn.Close() }()
