@@ -159,6 +159,7 @@ class FullLimits : public ClusterTest, public testing::WithParamInterface<uint32
     std::vector<JobId> ids;
     JobFilter filter;
     filter.user = owner;
+    filter.steps = Steps::kNone;
     do {
       client::JobPage page;
       const int status = within_rate([&] { return client::jobs(command.ctx(), filter, &page); });
