@@ -72,7 +72,7 @@ func (c *cluster) signOn(login string) string {
 		return string(text)
 	}
 	got := jwt.MapClaims{}
-	_, _, err = jwt.NewParser().ParseUnverified(c.token, got)
+	_, _, err := jwt.NewParser().ParseUnverified(c.token, got)
 	require.NoError(c.t, err)
 	return fmt.Sprint(got["sub"], " as ", got["xce_role"])
 }
