@@ -303,7 +303,7 @@ class Ranker {
       gpu_ms += asked.gpus * static_cast<double>(time_ms) * (dealt_count_of(job.spec()) + 1);
     };
     for (const Tenant& job : now_.world.tenants) {
-      // A sweep keeps the backlog of its beginning, when its own starts had no grace period yet.
+      // A pass keeps the backlog of its beginning, when its own starts had no grace period yet.
       const bool is_new = job.job->placed_ms == now_.world.time_ms && job.end_ms != kNoTime;
       const int64_t grace_ms = is_new ? job.grace_ms() : 0;
       add(job, job.end_ms - now_.world.time_ms - grace_ms,

@@ -1,4 +1,4 @@
-// The requests for which a round has found no room. A request for as much or more need not be
+// The requests for which a pass has found no room. A request for as much or more need not be
 // tried, as long as no room is made. PURE.
 #ifndef XCE_SCHEDULER_POLICY_CLAIMS_FAILURES_H_
 #define XCE_SCHEDULER_POLICY_CLAIMS_FAILURES_H_

@@ -111,7 +111,9 @@ void Promises::settle_limited(const Waiting& limited) {
   const int64_t promised_ms = std::max(earlier_ms, hosts_free_ms(limited));
   if (promised_ms == 0) return;
   std::multimap<int64_t, const JobRecord*> ending;
-  for (const JobRecord* const other : sharers_of(view_, *job.key)) {
+  const std::vector<const JobRecord*> sharers = sharers_of(view_, *job.key);
+  work_of_limited_ += kLooksOfLimits * sharers.size();
+  for (const JobRecord* const other : sharers) {
     const int64_t ends_ms = view_.jobs().latest_end_ms(*other);
     if (ends_ms != 0 && ends_ms <= promised_ms) ending.emplace(ends_ms, other);
   }

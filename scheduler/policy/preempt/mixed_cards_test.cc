@@ -89,7 +89,7 @@ TEST_F(MixedCards, ARangeOfHostsGetsNoCardThatIsTaken) {
   EXPECT_FALSE(runs(id));
 }
 
-TEST_F(MixedCards, APreemptorKeepsItsBooking) {
+TEST_F(MixedCards, APreemptorKeepsItsClaim) {
   limit(0, 1, 1);
   for (const char* const host : {"h1", "h2"}) run({1, kHour, "low", "", {{"gpu", 3}}}, host);
   Job& job = submit({1, kHour, "default", "lab", {{"gpu", 1}}});
