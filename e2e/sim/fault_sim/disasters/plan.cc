@@ -63,7 +63,9 @@ void replace_faults_by_cut_off_host(Random& random, Plan* plan) {
   const auto is_no_request = [](const PlannedAct& each) { return each.act >= Act::kBackUp; };
   acts.erase(std::remove_if(acts.begin(), acts.end(), is_no_request), acts.end());
   plan->lease_ms = 12'000;
+  plan->all_requeue = true;
   const uint64_t time = random.between(2 * kFirstAct, 5 * kFirstAct);
+  for (int i = 0; i < 6; ++i) acts.push_back({time - kSecond, Act::kSubmit, random.next()});
   acts.push_back({time, Act::kBackUp, random.next()});
   acts.push_back({time + kSecond, Act::kCutOffHost, random.next()});
   acts.push_back({time + kCutOffTime, Act::kRestore, random.next()});
@@ -110,7 +112,7 @@ Plan make_plan(Random random) {
     planner.scatter(Act::kRenameHost, 1, 2);
   else if (plan.controllers == 3 && random.one_in(2))
     planner.scatter(Act::kLoseTwoDisks, 1, 2);
-  if (plan.hosts > 1 && random.one_in(5)) replace_faults_by_cut_off_host(random, &plan);
+  if (plan.hosts > 1 && random.one_in(4)) replace_faults_by_cut_off_host(random, &plan);
   std::stable_sort(plan.acts.begin(), plan.acts.end(),
                    [](const PlannedAct& a, const PlannedAct& b) { return a.time < b.time; });
   return plan;

@@ -48,7 +48,7 @@ struct Plan {
   bool site_programs = false;  // the hosts have a prolog and an epilog
   bool checks_history = false;
   // What the jobs use.
-  bool gpus = false, calendars = false, dependencies = false;
+  bool gpus = false, calendars = false, dependencies = false, all_requeue = false;
   std::vector<PlannedAct> acts;  // in the order of their times
 
   std::string describe() const;

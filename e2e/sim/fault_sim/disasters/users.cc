@@ -49,7 +49,7 @@ JobSpec make_job(const Scene& scene, Random& random, std::string* text) {
   if (uses(scene.plan.hosts > 1, 3, "nodes 2")) spec.nodes = 2;
   if (uses(scene.plan.gpus, 2, "gpus 1")) spec.gres = std::vector<Gres>{{"gpu", 1}};
   if (uses(true, 3, "time 20")) spec.time_limit_s = 20;
-  spec.requeue = uses(true, 2, "requeue");
+  spec.requeue = uses(true, scene.plan.all_requeue ? 1 : 2, "requeue");
   spec.hold = uses(true, 10, "hold");
   recovery.grace_s = 2;
   if (uses(true, 3, "retries 2")) recovery.retries = 2;
