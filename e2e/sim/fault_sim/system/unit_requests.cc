@@ -15,6 +15,17 @@ bool repeats_a_job(const ChangePreview& preview) {
   return false;
 }
 
+// A job that another one of the caller's has needed, or else the job of the request.
+JobId choose_prerequisite(Caller& caller) {
+  for (const auto& [id, job] : caller.scene.history.jobs) {
+    if (job.record.spec.user != caller.client.who().user || is_waiting(job.record.state)) continue;
+    for (const Dependency& on : job.record.spec.dependencies) {
+      if (on.job != 0) return on.job;
+    }
+  }
+  return caller.job;
+}
+
 // As the dashboard does, whose user takes a while to confirm, and may do so twice.
 int confirm_dry_run(Caller& caller, client::JobsChange change) {
   xcecli_ctx_t context = caller.client.context();
@@ -46,6 +57,9 @@ int control_after_dry_run(Caller& caller, JobControl control, std::string* detai
     change.filter.user = caller.client.who().user;
     change.filter.states = kEndedStates & ~(1U << static_cast<int>(JobState::kCompleted));
     absl::StrAppend(details, ", or rather the failures of ", change.filter.tags[0]);
+  } else if (control.action == JobAction::kRequeue) {
+    change.ids = {choose_prerequisite(caller)};
+    if (change.ids != control.ids) absl::StrAppend(details, ", or rather job ", change.ids[0]);
   } else {
     change.ids = control.ids;
   }
