@@ -88,8 +88,9 @@ std::string partition_line(const Queue& queue) {
       " PriorityTier=", queue.priority, " RootOnly=", saved_flag(is_root_only(queue)),
       saved_setting("OverSubscribe", queue.exclusive ? "EXCLUSIVE" : ""),
       " PreemptMode=", queue.preemptible ? "REQUEUE" : "OFF", " State=", state,
-      saved_setting("DefMemPerNode", saved_count(queue.default_memory_mb)),
-      saved_setting("DefMemPerCPU", saved_count(queue.default_memory_per_cpu_mb)),
+      queue.default_memory_per_cpu_mb != 0  // Slurm has one or the other
+          ? saved_setting("DefMemPerCPU", saved_count(queue.default_memory_per_cpu_mb))
+          : saved_setting("DefMemPerNode", saved_count(queue.default_memory_mb)),
       saved_setting("MaxMemPerCPU", saved_count(queue.max_memory_per_cpu_mb)),
       saved_setting("TRESBillingWeights", queue.billing_weights), "\n");
 }

@@ -131,7 +131,9 @@ RecordSettings settings_of(Queue* record) {
       XCE_QUEUE("max_pending_per_user", max_pending_per_user, kLimit).saved("MaxPendingPerUser"),
       XCE_QUEUE("max_cpus_per_user", max_cpus_per_user, kLimit).saved("MaxCPUsPerUser"),
       XCE_QUEUE("memory_per_cpu", default_memory_per_cpu_mb, kMemory).slurm("DefMemPerCPU"),
-      XCE_QUEUE("memory_per_host", default_memory_mb, kMemory).slurm("DefMemPerNode"),
+      XCE_QUEUE("memory_per_host", default_memory_mb, kMemory)
+          .slurm("DefMemPerNode")
+          .saved("MemoryPerHost"),
       XCE_QUEUE("all_memory", all_memory, kYesNo).saved("AllMemory"),
       XCE_QUEUE("max_memory_per_cpu", max_memory_per_cpu_mb, kMemoryLimit).slurm("MaxMemPerCPU"),
       XCE_QUEUE("soft_memory", soft_memory, kYesNo).saved("SoftMemory"),
