@@ -205,9 +205,17 @@ void Situation::examine(Waiter* job) const {
   const int64_t start_ms = earliest_start_ms(world, *job);
   if (start_ms == kNoTime || start_ms == world.time_ms) return;
   const World later = world.at(start_ms);
-  job->outwaits_limit = absl::c_any_of(placements(later, *job), [&](const Placement& hosts) {
+  const bool is_covered = absl::c_any_of(placements(later, *job), [&](const Placement& hosts) {
     return rules.broken_limit(later, *job, hosts, 10).empty();
   });
+  // Its turn may have come before the starts of this moment, when it had other hosts.
+  World at_turn = world.without_tenants();
+  for (const Tenant& other : world.tenants) {
+    if (other.job->placed_ms != world.time_ms) at_turn.tenants.push_back(other);
+  }
+  const bool is_same_time = earliest_start_ms(at_turn, *job) == start_ms;
+  job->outwaits_limit = is_covered && is_same_time;
+  job->may_keep_promise = job->may_keep_promise || is_covered || !is_same_time;
 }
 
 const Waiter* Situation::waiter(JobId id) const {

@@ -34,7 +34,7 @@ struct Waiter : Request {
   bool may_be_limited = false;    // by a limit, on some hosts
   // It is limited, but no longer at the later time at which it has hosts. It then has a promise.
   bool outwaits_limit = false;
-  bool may_keep_promise = false;  // that it got before it was limited
+  bool may_keep_promise = false;  // that it got before the latest starts
   int64_t reserved_until_ms = 0;  // on an idle cluster, reservations let it start then
   // In a large site, only the first jobs of each queue are. The others may need all its hosts.
   bool is_examined = true;
