@@ -115,7 +115,7 @@ TEST_F(SchedulerSessionTest, AnAnswerFromBeforeTheStateWasTakenIsAskedForAgain) 
   job.allocs = {{"h1", 4, 0, {}}};
   port_.put_silently(job);
   port_.submit(2, 1, {{DependencyKind::kAfterOk, 1}});
-  shared_.view.put_job(port_.get(2));
+  shared_.call([&] { shared_.view.put_job(port_.get(2)); });
   port_.before_answer = [&] {
     job.state = JobState::kCompleted;
     port_.put_silently(job);

@@ -427,7 +427,9 @@ std::vector<LineEntry> SiteCluster::in_order_of_turns(std::vector<LineEntry> lin
   const auto turn_of = [&](const LineEntry& entry) {
     sched::Turn turn = SIZE_MAX;
     for (const sched::Claim* const claim : pass.claims.of(entry.id)) {
-      if (view_->name(claim->queue) == entry.queue) turn = std::min(turn, claim->turn);
+      const bool is_of_its_turn = claim->only_against == 0;
+      if (is_of_its_turn && view_->name(claim->queue) == entry.queue)
+        turn = std::min(turn, claim->turn);
     }
     return turn;
   };
