@@ -97,7 +97,21 @@ WrittenKeys written_keys(Pool pool) {
   return written;
 }
 
-std::vector<ConfigKey> keys_of(Scheduling* settings) { return keys_for(settings_of(settings)); }
+// A duration may also be 0, as in the scheduler's flags.
+std::vector<ConfigKey> keys_of(Scheduling* settings) {
+  std::vector<ConfigKey> keys;
+  for (const RecordSetting& setting : settings_of(settings)) {
+    ConfigValue value = setting_value(setting);
+    if (setting.type == SettingType::kDuration) {
+      value.read = [read = value.read, field = setting.value<uint32_t>()](const toml::node& node) {
+        *field = 0;
+        if (node.value_exact<int64_t>() != 0) read(node);
+      };
+    }
+    keys.push_back({setting.key, std::move(value)});
+  }
+  return keys;
+}
 
 WrittenKeys written_keys(Scheduling settings) {
   Scheduling defaults = default_scheduling();

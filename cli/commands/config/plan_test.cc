@@ -56,6 +56,7 @@ TEST(ConfigPlan, ATableOfWeightsReplacesAllWeights) {
 TEST(ConfigPlan, ChangesTheSchedulingSettingsOnlyIfTheFileHasTheirTable) {
   const Configuration cluster = cluster_with("[scheduling]\nfair_share_half_life = 'none'\n");
   EXPECT_EQ(cluster.scheduling->fair_share_half_life_s, 0U);
+  EXPECT_EQ(plan_for(cluster, "[scheduling]\nfair_share_half_life = 0\n"), "");
   EXPECT_EQ(plan_for(cluster, kDefaultQueue, /*prune=*/true), "");
   EXPECT_EQ(plan_for(cluster, write_config_file(cluster).value()), "");
   EXPECT_EQ(plan_for(cluster, "[scheduling]\nbackfill = 'easy'\n"),
