@@ -115,7 +115,8 @@ func TestBeyondLoopbackWithHTTPSAndAuthentication(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, Auth{KeyFile: "k", Issuer: "i", Audience: "xce"}, config.Auth)
 	require.Equal(t, HTTPS{Cert: "c", Key: "p"}, config.HTTPS)
-	require.Equal(t, Limits{BodyBytes: 4 << 20, Concurrent: 2048, Waiting: 512, WaitingEach: 64, Rate: 6, Burst: 7}, config.Limits)
+	require.Equal(t, Limits{BodyBytes: 4 << 20, Concurrent: 2048, Waiting: 512, WaitingEach: 64, Rate: 6, Burst: 7,
+		TunnelStreams: 256, TunnelMBPerSecond: 500}, config.Limits)
 }
 
 func TestHelpAndVersion(t *testing.T) {

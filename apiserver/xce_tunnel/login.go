@@ -116,7 +116,7 @@ func logIn(dir folder, options loginOptions) (err error) {
 	if made.Token, isOwn, err = made.getToken(options.tokenFile); err != nil {
 		return err
 	}
-	session, err := made.openSession()
+	session, err := made.openSession(made.httpClient())
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -49,4 +51,26 @@ func TestSignOnTakesOnlyTheTokenThatComesWithItsSecret(t *testing.T) {
 	})
 	require.NoError(t, err)
 	require.Equal(t, "a.b.c", token)
+}
+
+func TestTheNextConnectionGoesToAnotherAddress(t *testing.T) {
+	first, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer first.Close()
+	_, port, _ := net.SplitHostPort(first.Addr().String())
+	second, err := net.Listen("tcp", "127.0.0.3:"+port)
+	require.NoError(t, err)
+	defer second.Close()
+	servers := newRotation()
+	servers.lookUp = func(context.Context, string) ([]string, error) {
+		return []string{"127.0.0.1", "127.0.0.2", "127.0.0.3"}, nil // the second refuses
+	}
+	var last string
+	for range 20 {
+		conn, err := servers.dial(t.Context(), "tcp", "xce:"+port)
+		require.NoError(t, err)
+		require.NotEqual(t, last, conn.RemoteAddr().String())
+		last = conn.RemoteAddr().String()
+		require.NoError(t, conn.Close())
+	}
 }

@@ -71,9 +71,10 @@ func serve(dir folder) error {
 	if a.login, err = dir.read(); err != nil {
 		return err
 	}
-	a.links.open = a.login.openSession
+	forLinks, forRequests := a.login.httpClient(), a.login.httpClient()
+	a.links.open = func() (*yamux.Session, error) { return a.login.openSession(forLinks) }
 	a.requests.open = func() (*yamux.Session, error) {
-		session, err := a.login.openSession()
+		session, err := a.login.openSession(forRequests)
 		if err == nil {
 			go func() { // controllers come and go, and the authority can be replaced
 				if settings, err := askSettings(session); err == nil && isCurrent() {

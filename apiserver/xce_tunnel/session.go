@@ -12,6 +12,8 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/coder/websocket"
@@ -28,20 +30,34 @@ const (
 	maxSettingsBytes = 1 << 20
 )
 
-// dialAny tries a name's addresses in random order, so that a hung server is not chosen again and
-// again.
-func dialAny(ctx context.Context, network, address string) (conn net.Conn, err error) {
+// rotation dials a name's addresses in turn. It begins behind the one that last accepted, because a
+// server that hangs still accepts connections.
+type rotation struct {
+	lookUp func(ctx context.Context, host string) ([]string, error)
+	next   atomic.Uint32
+}
+
+func newRotation() *rotation {
+	r := &rotation{lookUp: net.DefaultResolver.LookupHost}
+	r.next.Store(rand.Uint32N(1 << 16)) // spreads users over the servers
+	return r
+}
+
+func (r *rotation) dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
 	host, port, _ := net.SplitHostPort(address) // the transport has joined them
-	addresses, err := net.DefaultResolver.LookupHost(ctx, host)
-	for _, i := range rand.Perm(len(addresses)) {
+	addresses, err := r.lookUp(ctx, host)
+	slices.Sort(addresses)
+	for range addresses {
+		chosen := net.JoinHostPort(addresses[int(r.next.Add(1))%len(addresses)], port)
 		dialer := net.Dialer{Timeout: connectWithin}
-		if conn, err = dialer.DialContext(ctx, network, net.JoinHostPort(addresses[i], port)); err == nil {
+		if conn, err = dialer.DialContext(ctx, network, chosen); err == nil {
 			break
 		}
 	}
 	return conn, err
 }
 
+// httpClient has a rotation of its own.
 func (l *login) httpClient() *http.Client {
 	var roots *x509.CertPool
 	if l.Authority != "" {
@@ -50,7 +66,7 @@ func (l *login) httpClient() *http.Client {
 	}
 	return &http.Client{
 		Timeout: sessionWithin,
-		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: dialAny,
+		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DialContext: newRotation().dial,
 			TLSClientConfig: &tls.Config{RootCAs: roots}, TLSHandshakeTimeout: 2 * connectWithin,
 			WriteBufferSize: 128 << 10, ReadBufferSize: 128 << 10},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -59,9 +75,9 @@ func (l *login) httpClient() *http.Client {
 
 func (l *login) header() http.Header { return http.Header{"Authorization": {"Bearer " + l.Token}} }
 
-func (l *login) openSession() (*yamux.Session, error) {
+func (l *login) openSession(client *http.Client) (*yamux.Session, error) {
 	socket, response, err := websocket.Dial(context.Background(), l.Server+tunnel.Path,
-		&websocket.DialOptions{HTTPClient: l.httpClient(), HTTPHeader: l.header()})
+		&websocket.DialOptions{HTTPClient: client, HTTPHeader: l.header()})
 	if err != nil && response != nil {
 		return nil, l.refusalIn(response)
 	} else if err != nil {

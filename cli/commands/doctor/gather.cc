@@ -27,6 +27,7 @@
 #include "frontend/session/caller.h"
 #include "model/tls/pki.h"
 #include "xce/config.h"
+#include "model/tunnel/login.h"
 
 namespace xce::doctor {
 namespace {
@@ -272,6 +273,7 @@ ClusterFacts gather_cluster(cli::Connection connection, const MachineFacts& mach
   const bool has_certificate_service =
       connection.masters.origin == cli::kSettings && machine.settings.count("authority") != 0;
   for (const std::string& master : cli::split_commas(connection.masters.text)) {
+    if (tunnel::is_outside()) break;  // only the API server reaches their ports
     if (facts.controller_ports.size() == MAX_HA_CANDIDATES) break;    // the session reports it
     const std::string address = master.substr(master.find('=') + 1);  // without an "ID="
     facts.controller_ports.push_back(probe_port(address));

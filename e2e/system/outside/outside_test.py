@@ -92,6 +92,7 @@ class OutsideTest(LoggedIn):
         laptop.run(f"RATE=3 sbatch --wait -o batch.out --wrap '{script}'")
         self.assertEqual((HOME / "batch.out").read_text(), want)
         laptop.run("submit true")
+        self.assertNotRegex(laptop.attempt("xce doctor")[1], r"(?m)^(?!ok)\w+ +ports")
         job = self.start_job()
         self.assertIn(job, laptop.run("squeue --me -h -o %i").split())
         self.assertIn(job, laptop.run("xce jobs --mine").split())
@@ -219,6 +220,7 @@ class OutsideTest(LoggedIn):
 
     def test_a_refused_login_keeps_the_present_one(self):
         self.assertIn("requires the role user", laptop.log_in(cluster.token("viewer"))[2])
+        self.assertIn("root cannot", laptop.log_in(cluster.token("admin", user="root"))[2])
         self.assertIn("token", laptop.log_in("a.b.c")[2])
         self.assertIn("no new tokens", laptop.attempt("xce login")[2])
         laptop.run("xce queues")

@@ -149,8 +149,8 @@ class Cluster:
     def json(self, *words: str) -> Any:
         return json.loads(self.xce("--json", *words))
 
-    def token(self, role: str = "user", name: str = "laptop") -> str:
-        flags = [f"--key={SITE}/token.key", "--user=ann", f"--role={role}", f"--name={name}"]
+    def token(self, role: str = "user", name: str = "laptop", user: str = "ann") -> str:
+        flags = [f"--key={SITE}/token.key", f"--user={user}", f"--role={role}", f"--name={name}"]
         command = [f"{PREFIX}/sbin/xce_apiserver", "token", *flags]
         return subprocess.check_output(command, text=True).strip()
 
