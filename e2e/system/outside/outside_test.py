@@ -68,7 +68,13 @@ class LoggedIn(unittest.TestCase):
     def start_server(self, command):
         server = self.start(f"exec xce run --port 8888 -- {command}")
         wait_until("it prints its address", lambda: "http://127.0.0.1:8888/" in self.error(server))
-        wait_until("it answers", lambda: laptop.attempt("curl -s 127.0.0.1:8888")[0] == 0)
+
+        def answers():
+            if server.poll() is not None:
+                self.fail(server.stderr.read())
+            return laptop.attempt("curl -s 127.0.0.1:8888")[0] == 0
+
+        wait_until("it answers", answers)
         return server
 
     def error(self, process):
@@ -248,7 +254,7 @@ def jupyter_folder():
     requirements = Path(__file__).with_name("jupyter-requirements.txt")
 
     def make(folder):
-        packages.quietly([sys.executable, "-m", "venv", str(folder)])
+        packages.quietly(["/usr/bin/python3", "-m", "venv", folder])  # which all users can run
         packages.quietly([folder / "bin/pip", "install", "--no-deps", "-r", requirements])
 
     return packages.install("jupyter", requirements.read_text(), make)
