@@ -76,7 +76,8 @@ def main() -> None:
         a_drain_lets_a_stream_finish(api, token)
         crashes_back_off()
         requests_flow_without_a_primary(api, token)
-        assert api.ask("PUT", "/api/v1/services/web/replicas", token, body={"replicas": 0})[0] == 200
+        scaled = api.ask("PUT", "/api/v1/services/web/replicas", token, body={"replicas": 0})
+        assert scaled[0] == 200
         wait_for("no replica", lambda: api.ask("GET", "/", token, "web")[0] == 503)
 
 

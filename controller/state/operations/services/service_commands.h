@@ -6,8 +6,8 @@
 
 namespace xce::state {
 
-// A submission with JobOptions::defines_service: creates the service with the job's name, or gives it
-// a new revision. It is refused whenever the job would be. Result.count: the service's revision.
+// A submission with JobOptions::defines_service: creates the service with the job's name, or gives
+// it a new revision. It is refused whenever the job would be. Result.count: the service's revision.
 Result define_service(ApplyContext& context, const Command& command, const JobSpec& request);
 
 // Result.count: 1 if anything has changed. E_XCE_NOENT, E_XCE_PERM, E_XCE_INVALID.
