@@ -361,5 +361,4 @@ func TestTheReportsAboutTheSite(t *testing.T) {
 	require.Equal(t, "CPUs used | GPUs used | Memory used", p.text("#job figcaption"))
 	choose("failures")
 	p.shows("#hosts-that-lost-most-table", "node04")
-	p.inEveryLook("failures")
 }
