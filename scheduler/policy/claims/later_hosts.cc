@@ -59,6 +59,14 @@ LaterHosts::LaterHosts(View* view, const ClaimTable& claims, size_t* work)
   }
 }
 
+std::optional<Where> LaterHosts::own_hosts(JobId id, const Where& where) const {
+  if (with_hosts_.count(id) == 0) return std::nullopt;
+  return where.only([&view = view_, id](const HostSlot& slot) {
+    const Host* const host = view.pool_hosts().find(slot.name);
+    return host != nullptr && host->instance_of_pool->for_job == id;
+  });
+}
+
 std::optional<Where> LaterHosts::without_hosts_of_others(JobId id, const Where& where) const {
   if (with_hosts_.size() < 2 || with_hosts_.count(id) == 0) return std::nullopt;
   return where.only([&view = view_, id](const HostSlot& slot) {

@@ -31,6 +31,8 @@ class LaterHosts {
 
   // The multi-host jobs for which hosts are booting.
   const std::set<JobId>& awaiting_jobs() const { return awaiting_; }
+  // The hosts of `where` that were started for the job. Empty if none was.
+  std::optional<Where> own_hosts(JobId id, const Where& where) const;
   // For a job for which hosts were started, `where` without those that were started for other
   // waiting jobs. Otherwise empty.
   std::optional<Where> without_hosts_of_others(JobId id, const Where& where) const;
@@ -46,7 +48,7 @@ class LaterHosts {
   const ClaimTable& claims_;
   size_t& work_;
   std::vector<Host> booting_;
-  std::set<JobId> awaiting_, with_hosts_;  // the latter also if those have joined
+  std::set<JobId> awaiting_, with_hosts_;       // the latter also if those have joined
   std::optional<std::vector<PoolRoom>> rooms_;  // once a job asks
   UnstartedHosts unstarted_;
 };

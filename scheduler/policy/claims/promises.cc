@@ -26,6 +26,18 @@ bool may_lose_hosts(const View& view, const Claim& claim) {
   });
 }
 
+// Whether the promise begins after one of an earlier job on the same host. It lapses when its job
+// could no longer be gone before that one begins.
+bool follows_promise(const View& view, const ClaimTable& claims, const Claim& claim) {
+  for (const Claim::Host& host : claim.hosts) {
+    for (const HostClaim& each : claims.on(view.hosts().hosts().at(host.name))) {
+      if (each.claim->job == claim.job) break;
+      if (!each.claim->is_firm() && each.claim->start_ms <= claim.start_ms) return true;
+    }
+  }
+  return false;
+}
+
 // Whether other reservations keep the job off these hosts until its own one is over.
 bool misses_reservation(const View& view, const ClassKey& key, const Selection& hosts) {
   const HostReservation* const named = view.reservation(key);
@@ -210,7 +222,9 @@ int64_t Promises::latest_start_ms(JobId id) const {
   int64_t start_ms = 0;
   for (const Claim* const claim : schedule_.claims().of(id)) {
     if (claim->is_firm() || claim->queue != view_.find(id)->key.queue) continue;
-    start_ms = claim->is_dated() && !may_lose_hosts(view_, *claim) ? claim->start_ms : 0;
+    const bool is_sure = claim->is_dated() && !may_lose_hosts(view_, *claim) &&
+                         !follows_promise(view_, schedule_.claims(), *claim);
+    start_ms = is_sure ? claim->start_ms : 0;
   }
   return start_ms;
 }

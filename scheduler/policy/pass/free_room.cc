@@ -39,11 +39,15 @@ Fit FreeRoom::beside_reservations(const Candidate& job, const Where& where) {
   return fit.refusal ? schedule.fit_now(job, where) : fit;
 }
 
-// A job that took the hosts that were started for another would make the pool start more.
+// A job that left the hosts that were started for it, or took those of another job, would make the
+// pool stop hosts and start others.
 Fit FreeRoom::on_joined_hosts(const Candidate& job, const Where& where) {
   const auto fit = [&](const Where& some) { return beside_reservations(job, some); };
-  if (const auto own = state_.schedule.later_hosts().without_hosts_of_others(job.id, where)) {
-    if (Fit found = fit_on_joined_hosts(state_.view, *own, fit); !found.refusal) return found;
+  const LaterHosts& later = state_.schedule.later_hosts();
+  for (const std::optional<Where>& some :
+       {later.own_hosts(job.id, where), later.without_hosts_of_others(job.id, where)}) {
+    if (!some) continue;
+    if (Fit found = fit_on_joined_hosts(state_.view, *some, fit); !found.refusal) return found;
   }
   return fit_on_joined_hosts(state_.view, where, fit);
 }
