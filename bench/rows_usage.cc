@@ -115,8 +115,10 @@ void yearly_report(Run* run) {
   const state::LedgerSpan span{start_of_year(year), start_of_year(year + 1)};
   YearRecords records;
   const uint64_t cpu_s = charge_year(jobs, span, &records.ledger);
-  const uint32_t hosts = 10'000;
-  const uint64_t capacity_s = record_year(hosts, span, &records.books, &records.history);
+  const uint32_t hosts = run->settings.pick(200, 10'000, 10'000);
+  const uint32_t days = run->settings.pick(7, 365, 365);
+  const uint64_t capacity_s =
+      record_year(hosts, {span.from, span.from + days * 86'400}, &records.books, &records.history);
   if (const absl::Status status = restart_with_ledger(cluster.get(), records); !status.ok())
     return run->failed("no controller with a large ledger: " + status.ToString());
 
@@ -134,13 +136,14 @@ void yearly_report(Run* run) {
                [&](nlohmann::json& total) {
                  return total["jobs"] == jobs && total["used_s"]["cpu"] == cpu_s;
                }});
-  time_report(run, env,
-              {"report-hosts",
-               absl::StrCat("xce report --utilization for a year of ", hosts, " hosts (p50)"),
-               absl::StrCat("the books have ", records.books.points(), " points and ",
-                            records.history.size(), " periods"),
-               {"report", "--utilization", "--by", "queue", "--year", number, "--json"},
-               [&](nlohmann::json& total) { return total["capacity_s"]["cpu"] == capacity_s; }});
+  time_report(
+      run, env,
+      {"report-hosts",
+       absl::StrCat("xce report --utilization for ", days, " days of ", hosts, " hosts (p50)"),
+       absl::StrCat("the books have ", records.books.points(), " points and ",
+                    records.history.size(), " periods"),
+       {"report", "--utilization", "--by", "queue", "--year", number, "--json"},
+       [&](nlohmann::json& total) { return total["capacity_s"]["cpu"] == capacity_s; }});
 }
 
 }  // namespace xce::bench
