@@ -132,6 +132,10 @@ Result define_service(ApplyContext& context, const Command& command, const JobSp
   if (Result r = try_submit(tables, command.who, context.now_ms, &trial); r.status) return r;
   spec.user = trial.spec.user;
   spec.uid = trial.spec.uid;
+  JobOptions options = spec.options;  // the owner's groups are unknown when a replica is added
+  options.admitted_groups = trial.spec.options->admitted_groups;
+  options.access_by_operator = trial.spec.options->access_by_operator;
+  spec.options = std::move(options);
   const std::string label = service_label(spec.user, spec.name);
   if (const auto found = tables.services.find(label); found == tables.services.end()) {
     if (Result r = check_room_for_service(tables.services, spec.user); r.status) return r;

@@ -80,7 +80,7 @@ CodedText lost_access(const Tables& tables, const JobSpec& spec, const std::stri
 void record_access(const Tables& tables, const Admission& admission, JobSpec& spec) {
   if (!tables.follows(rule::kAccessAtStart) || spec.step) return;
   const bool is_new = admission.route == Route::kSubmit;
-  const bool is_owners = is_new || (!admission.automatic && admission.who.user == spec.user);
+  const bool is_owners = !admission.automatic && (is_new || admission.who.user == spec.user);
   // Admission has accepted the job, so only an exception explains a refusal here.
   const bool may_be_exception = admission.automatic
                                     ? spec.options->access_by_operator
