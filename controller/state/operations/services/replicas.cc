@@ -16,6 +16,7 @@
 #include "controller/state/operations/jobs/attempts/unfenced.h"
 #include "controller/state/operations/jobs/steps/failed_tasks.h"
 #include "controller/state/operations/services/service_label.h"
+#include "model/access/roles.h"
 #include "model/codes/replicas.h"
 #include "model/types/grace.h"
 
@@ -52,6 +53,7 @@ class Upkeep {
     stop_useless();
     retire_surplus();
     drop_ended();
+    shrink_if_blocked();
     add_missing();
     stop_retired();
     drop_ended();
@@ -249,6 +251,13 @@ class Upkeep {
     const uint32_t active = counts.current + counts.outgoing;
     return counts.current < record_.wanted &&
            (active < record_.wanted || (active == record_.wanted && counts.leaving == 0));
+  }
+
+  // Like a held job, a replica that is missing during a block does not start when the block ends.
+  void shrink_if_blocked() {
+    if (authz::refusal_if_blocked(tables_.access, spec_.user).empty()) return;
+    const Counts counts = count();
+    record_.wanted = std::min(record_.wanted, counts.current + counts.outgoing);
   }
 
   void add_missing() {

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -182,6 +183,46 @@ TEST_F(ReplicasTest, EachReplicaIsAdmittedLikeAJobOfItsOwner) {
   c.pass(10'000);
   EXPECT_EQ(phases(), "1 ready, 2 ready, 3 starting");
   EXPECT_TRUE(record().reason.empty());
+}
+
+TEST_F(ReplicasTest, ReplicasFollowTheGroupByWhichTheServiceWasAdmitted) {
+  const auto allow_groups = [this](std::vector<std::string> groups) {
+    Queue queue;
+    queue.name = "default";
+    queue.allowed_groups = std::move(groups);
+    c.run(root(), QueueControl{QueueAction::kUpdate, queue, bit_of(QueueChange::allowed_groups)});
+  };
+  allow_groups({"a", "b"});
+  Identity member = alice();
+  member.groups = {"a"};
+  const auto claim = [](JobOptions& options) {
+    options.access_by_operator = true;
+    options.admitted_groups = {"b"};
+  };
+  ASSERT_EQ(c.run(member, Cluster::with(claim, a_service(2))).status, 0) << c.message();
+  c.dispatch(c.plan(1, {"n1"}));
+  ASSERT_EQ(c.job(1).state, JobState::kStarting);
+  allow_groups({"b"});
+  c.dispatch(c.plan(2, {"n2"}));
+  EXPECT_EQ(c.job(2).state, JobState::kHeld);
+}
+
+TEST_F(ReplicasTest, WhatEndsDuringItsOwnersBlockDoesNotComeBackAfterIt) {
+  serve_two();
+  AccessPolicy policy;
+  policy.blocked_users = {"alice"};
+  ConfigChange block, unblock;
+  block.put.access = policy;
+  unblock.remove.access = policy;
+  ASSERT_EQ(c.run(root(), block).status, 0) << c.message();
+  finish(1);
+  EXPECT_EQ(phases(), "2 ready");
+  finish(2);
+  ASSERT_EQ(c.run(root(), unblock).status, 0) << c.message();
+  c.pass(60'000);
+  EXPECT_EQ(phases(), "");
+  control(ServiceAction::kScale, 0, 1, alice());
+  EXPECT_EQ(phases(), "3 starting");
 }
 
 TEST_F(ReplicasTest, OnlyTheOwnerOrAnAdministratorStopsItAndOnlyAnApiServerReports) {
