@@ -7,7 +7,8 @@
 //   request   its fields                  then
 //   kRead     path, offset, limit, wait   < kAnswer {FileState, mtime in ms}, < kData
 //   kPack     directory, path, measure    < kAnswer {expected size}, < body: a tar archive
-//   kUnpack   directory, target, name     > body: a tar archive, < kAnswer
+//   kUnpack   directory, target, name,    < kAnswer {is_new}, > body: a tar archive, < kAnswer
+//             is_new
 //   kLimits                               < kAnswer {bytes, days, user}
 //   kUpload                               > body: a manifest, < kData: '1' for each entry that is
 //                                         wanted and else '0', > a body for each, < kAnswer {ID}
@@ -98,6 +99,9 @@ enum ServeField : uint8_t {
 
 // The exit codes of `xce_files get` and `put`, beside 0. Standard output has the error.
 inline constexpr int kCopyFailed = 1, kCopyNotFound = 3, kCopyDisconnected = 5;
+// Disconnected too, and the target did not exist before. The next try must be told so with is_new,
+// or it would take the directory that this one has made for the place of the copy.
+inline constexpr int kCopyOfNewDisconnected = 6;
 
 }  // namespace xce::files
 

@@ -25,8 +25,10 @@ absl::Status pack(const std::vector<std::string>& paths,
 
 // Like cp, unpacks into `target` if that is a directory or ends with a slash, and otherwise under
 // that name. Refuses every entry that is not below a name that matches the pattern `name`, or that
-// would leave the target. A file appears complete or not at all. `read` returns nothing at the end.
-absl::Status unpack(const std::string& target, const std::string& name,
+// would leave the target. A file appears complete or not at all, and one that replaces another
+// gives other users no more rights. `read` returns nothing at the end. is_new: the target did not
+// exist before the first try of this copy.
+absl::Status unpack(const std::string& target, bool is_new, const std::string& name,
                     const std::function<absl::StatusOr<std::string_view>()>& read);
 
 }  // namespace xce::files

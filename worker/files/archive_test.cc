@@ -79,8 +79,9 @@ class Archive : public ::testing::Test {
                 }).ok());
     return bytes;
   }
-  absl::Status unpacked(std::string_view bytes, const std::string& target, const char* name) const {
-    return unpack(path(target), name, [&bytes] { return std::exchange(bytes, {}); });
+  absl::Status unpacked(std::string_view bytes, const std::string& target, const char* name,
+                        bool is_new = false) const {
+    return unpack(path(target), is_new, name, [&bytes] { return std::exchange(bytes, {}); });
   }
 
  private:
@@ -146,6 +147,20 @@ TEST_F(Archive, InterruptedCopyKeepsTheOldFile) {
   EXPECT_FALSE(unpacked(packed("from/a").substr(0, 50'000), "to", "a").ok());
   EXPECT_THAT(listed("to"), ElementsAre("a"));
   EXPECT_EQ(content("to/a"), "old");
+}
+
+TEST_F(Archive, ASecondTryDoesNotNestTheCopyInTheFirst) {
+  std::ofstream(path("from/a")) << std::string(100'000, 'n');
+  EXPECT_FALSE(unpacked(packed("from").substr(0, 50'000), "new", "from", /*is_new=*/true).ok());
+  EXPECT_TRUE(unpacked(packed("from"), "new", "from", /*is_new=*/true).ok());
+  EXPECT_THAT(listed("new"), ElementsAre("a"));
+}
+
+TEST_F(Archive, APrivateFileStaysPrivate) {
+  std::ofstream(path("to/a")) << "old";
+  ASSERT_EQ(chmod(path("to/a").c_str(), 0600), 0);
+  ASSERT_TRUE(unpacked(archive_of({{"a"}}), "to", "a").ok());
+  EXPECT_EQ(fs::status(path("to/a")).permissions(), fs::perms::owner_all);
 }
 
 TEST(ProgressLine, FitsTheTerminal) {

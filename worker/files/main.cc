@@ -4,7 +4,8 @@
 //   xce_files serve                              started by a worker, with a listening socket
 //   xce_files get|put DIRECTORY FROM TO LABEL    started by `xce cp`, with a connected one
 //
-// DIRECTORY is the job's. LABEL is that of the progress bar, or empty for none.
+// DIRECTORY is the job's. LABEL is that of the progress bar, or empty for none. The settings of a
+// copy are the stream's key in hexadecimal, and is_new.
 #include <grp.h>
 #include <poll.h>
 #include <sys/prctl.h>
@@ -85,14 +86,16 @@ int run_server() {
 
 struct Copy {
   std::string directory, from, to, label;
+  bool is_new = false;  // `to` did not exist before the first try
 };
 
-absl::Status get(Channel* channel, const Copy& copy) {
+absl::Status get(Channel* channel, Copy& copy) {
+  copy.is_new = copy.is_new || access(copy.to.c_str(), F_OK) != 0;
   ASSIGN_OR_RETURN(
       const Fields size,
       channel->ask(Kind::kPack, Fields::of(copy.directory, copy.from, copy.label.empty() ? 0 : 1)));
   ProgressBar bar(copy.label, size.number(0));
-  RETURN_IF_ERROR(unpack(copy.to, name_in_archive(copy.from), [&] {
+  RETURN_IF_ERROR(unpack(copy.to, copy.is_new, name_in_archive(copy.from), [&] {
     absl::StatusOr<std::string_view> piece = channel->receive_data();
     if (piece.ok()) bar.add(piece->size());
     return piece;
@@ -101,10 +104,12 @@ absl::Status get(Channel* channel, const Copy& copy) {
   return absl::OkStatus();
 }
 
-absl::Status put(Channel* channel, const Copy& copy) {
+absl::Status put(Channel* channel, Copy& copy) {
   ProgressBar bar(copy.label, copy.label.empty() ? 0 : archive_size({copy.from}));
-  RETURN_IF_ERROR(channel->send(Kind::kUnpack,
-                                Fields::of(copy.directory, copy.to, name_in_archive(copy.from))));
+  const Fields request =
+      Fields::of(copy.directory, copy.to, name_in_archive(copy.from), copy.is_new ? 1 : 0);
+  ASSIGN_OR_RETURN(const Fields target, channel->ask(Kind::kUnpack, request));
+  copy.is_new = target.number(0) != 0;
   RETURN_IF_ERROR(pack({copy.from}, [&](std::string_view piece) {
     bar.add(piece.size());
     return channel->send_data(piece);
@@ -115,18 +120,20 @@ absl::Status put(Channel* channel, const Copy& copy) {
   return absl::OkStatus();
 }
 
-int run_copy(bool gets, const Copy& copy) {
+int run_copy(bool gets, Copy copy) {
   // The copy then fails as it does without a connection, and removes its partial file.
   for (const int number : {SIGINT, SIGTERM, SIGHUP})
     (void)std::signal(number, [](int) { shutdown(kSocketFd, SHUT_RDWR); });
   prctl(PR_SET_PDEATHSIG, SIGTERM);
-  Channel channel(UniqueFd(kSocketFd), absl::HexStringToBytes(read_settings().text(0)),
+  const Fields settings = read_settings();
+  copy.is_new = settings.number(1) != 0;
+  Channel channel(UniqueFd(kSocketFd), absl::HexStringToBytes(settings.text(0)),
                   net::TlsSession::Side::kClient);
   absl::Status status = channel.greet(kGreetMs);
   if (status.ok()) status = gets ? get(&channel, copy) : put(&channel, copy);
   if (status.ok()) return 0;
   std::cout << status.message();
-  if (absl::IsUnavailable(status)) return kCopyDisconnected;
+  if (absl::IsUnavailable(status)) return copy.is_new ? kCopyOfNewDisconnected : kCopyDisconnected;
   return absl::IsNotFound(status) ? kCopyNotFound : kCopyFailed;
 }
 

@@ -139,7 +139,10 @@ class Server {
 
   absl::Status on_unpack(const Fields& request) {
     ASSIGN_OR_RETURN(const std::string target, path_of(request));
-    RETURN_IF_ERROR(unpack(target, request.text(2), [this] { return channel_->receive_data(); }));
+    const bool is_new = request.number(3) != 0 || access(target.c_str(), F_OK) != 0;
+    RETURN_IF_ERROR(answer(Fields::of(is_new ? 1 : 0)));
+    RETURN_IF_ERROR(
+        unpack(target, is_new, request.text(2), [this] { return channel_->receive_data(); }));
     return answer({});
   }
 

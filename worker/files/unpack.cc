@@ -26,8 +26,8 @@ using Read = std::function<absl::StatusOr<std::string_view>()>;
 
 class Unpacker {
  public:
-  Unpacker(std::string target, std::string pattern, const Read& read)
-      : target_(std::move(target)), pattern_(std::move(pattern)), read_(read) {
+  Unpacker(std::string target, bool is_new, std::string pattern, const Read& read)
+      : target_(std::move(target)), pattern_(std::move(pattern)), is_new_(is_new), read_(read) {
     archive_read_support_format_tar(in_.get());
     archive_write_disk_set_options(
         disk_.get(), ARCHIVE_EXTRACT_TIME | ARCHIVE_EXTRACT_SECURE_SYMLINKS |
@@ -51,14 +51,17 @@ class Unpacker {
 
  private:
   absl::Status enter_target() {
-    if (target_.back() == '/' || pattern_ == ".") mkdir(target_.c_str(), 0777);
-    if (chdir(target_.c_str()) == 0) return absl::OkStatus();
-    if (target_.back() == '/' || pattern_ == "." || (errno != ENOENT && errno != ENOTDIR))
-      return absl::FailedPreconditionError(file_error("write to", target_).message());
+    const bool must_be_directory = target_.back() == '/' || pattern_ == ".";
+    if (must_be_directory) mkdir(target_.c_str(), 0777);
+    if (must_be_directory || !is_new_) {
+      if (chdir(target_.c_str()) == 0) return absl::OkStatus();
+      if (must_be_directory || (errno != ENOENT && errno != ENOTDIR))
+        return absl::FailedPreconditionError(file_error("write to", target_).message());
+    }
     // A link that the user has named stays, and its file is replaced.
     std::error_code error;
     std::string path = target_;
-    if (std::filesystem::exists(path, error)) {
+    if (!is_new_ && std::filesystem::exists(path, error)) {
       if (!std::filesystem::is_regular_file(path, error) ||
           (path = std::filesystem::canonical(path, error)).empty())
         return absl::FailedPreconditionError(target_ + " is neither a file nor a directory");
@@ -94,11 +97,14 @@ class Unpacker {
   absl::Status extract(archive_entry* entry) {
     ASSIGN_OR_RETURN(const std::string path, place_of(entry));
     struct stat old {};
+    const bool exists = lstat(path.c_str(), &old) == 0;
     if (archive_entry_filetype(entry) == AE_IFDIR) {
-      if (lstat(path.c_str(), &old) == 0 && !S_ISDIR(old.st_mode))
+      if (exists && !S_ISDIR(old.st_mode))
         return absl::FailedPreconditionError("cannot replace " + path + " with a directory");
       return write(entry, path, path);
     }
+    if (exists && S_ISREG(old.st_mode))
+      archive_entry_set_perm(entry, archive_entry_perm(entry) & (old.st_mode | S_IRWXU));
     const std::string partial = path.substr(0, path.rfind('/') + 1) + partial_name_;
     absl::Status status = write(entry, partial, path);
     if (status.ok() && std::rename(partial.c_str(), path.c_str()) != 0)
@@ -143,6 +149,7 @@ class Unpacker {
   }
 
   const std::string target_, pattern_;
+  const bool is_new_;
   const std::string partial_name_ = absl::StrCat(".xce-partial-", std::random_device()());
   const Read& read_;
   absl::Status status_;  // of read_
@@ -155,8 +162,9 @@ class Unpacker {
 
 }  // namespace
 
-absl::Status unpack(const std::string& target, const std::string& name, const Read& read) {
-  return Unpacker(target.empty() ? "." : target, name, read).run();
+absl::Status unpack(const std::string& target, bool is_new, const std::string& name,
+                    const Read& read) {
+  return Unpacker(target.empty() ? "." : target, is_new, name, read).run();
 }
 
 }  // namespace xce::files

@@ -70,7 +70,8 @@ absl::Status status_of_copy(const files::ChildEnd& end) {
   const std::string why = end.output.empty()
                               ? absl::StrCat("xce_files failed with code ", end.exit_code)
                               : printable(end.output);
-  if (end.exit_code == files::kCopyDisconnected) return absl::UnavailableError(why);
+  if (end.exit_code == files::kCopyDisconnected || end.exit_code == files::kCopyOfNewDisconnected)
+    return absl::UnavailableError(why);
   return end.exit_code == files::kCopyNotFound ? absl::NotFoundError(why)
                                                : absl::FailedPreconditionError(why);
 }
@@ -83,13 +84,16 @@ absl::Status copy_one(Session& session, const CopyPlace& from, const CopyPlace& 
   const bool shows_bar = !quiet && isatty(STDERR_FILENO) != 0;
   const std::string label = !shows_bar ? "" : from.path.empty() ? "." : printable(from.path);
   std::string host;
+  bool is_new = false;
   const auto copy = [&](const files::Connected& stream) -> absl::Status {
     host = stream.host;
     ASSIGN_OR_RETURN(
         const files::ChildEnd end,
         files::run_child(
             {program, from.job ? "get" : "put", job.spec.work_dir, from.path, to.path, label},
-            files::Fields::of(absl::BytesToHexString(stream.key)).encode(), stream.socket.get()));
+            files::Fields::of(absl::BytesToHexString(stream.key), is_new ? 1 : 0).encode(),
+            stream.socket.get()));
+    is_new = is_new || end.exit_code == files::kCopyOfNewDisconnected;
     return status_of_copy(end);
   };
   const absl::Status status =
@@ -100,7 +104,7 @@ absl::Status copy_one(Session& session, const CopyPlace& from, const CopyPlace& 
                         code::kFilesOfOtherUser(job.id, job.spec.user));
   }
   if (!own_host.empty() && !host.empty() && host != own_host)
-    complain(absl::StrCat("host ", own_host, " is away, so the copy used ", host));
+    complain(absl::StrCat("host ", own_host, " is not available, so the copy used ", host));
   return status;
 }
 
