@@ -35,8 +35,8 @@ absl::StatusOr<OutputChunk> JobOutput::read(const Job& job, const OutputRequest&
     return absl::Status(code_of(chunk.status), absl::StrCat(what, ": ", detail));
   }
   if (!chunk.host.empty() && replaced_hosts_.insert(*output_place(job).host).second)
-    complain(absl::StrCat("host ", *output_place(job).host, " is away; reading the output on ",
-                          chunk.host));
+    complain(absl::StrCat("host ", *output_place(job).host,
+                          " is not available; reading the output on ", chunk.host));
   return chunk;
 }
 

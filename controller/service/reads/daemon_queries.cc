@@ -115,25 +115,30 @@ const Host* DaemonQueries::host_for_stream(const Request& request, const state::
   const auto is_usable = [&](const Host& host) {
     return node_->serving() && hub_->worker_of(host.attrs.name) != 0 && is_new(host);
   };
-  if (const std::string* const name = job == nullptr ? nullptr : output_place(*job).host) {
-    const auto own = state.hosts().find(*name);
-    if (own != state.hosts().end() && is_new(own->second)) {
-      if (is_usable(own->second)) {
-        if (offers_streams(own->second, request.who->user)) return &own->second;
-        return refuse(code::kWorkerLacksStreams(*name));
-      }
-      if (gate_->hold(request, *name, time_->now_ms())) return nullptr;
-    }
-    if (has_hosts(job->state)) return refuse(code::kStreamWorkerOffline(*name));
-  }
+  const bool runs = job != nullptr && has_hosts(job->state);
   const auto has_groups = [](const auto& named) { return !named.second.allowed_groups.empty(); };
-  if (!request.groups_known && absl::c_any_of(state.queues(), has_groups)) {
+  if (!runs && !request.groups_known && absl::c_any_of(state.queues(), has_groups)) {
     replies_->post(LookUpGroups{request.who->user, request});
     return nullptr;
   }
-  StreamSearch search{*request.who, job == nullptr ? what.queue : job->spec.queue, job != nullptr,
-                      last_stream_host_, time_of_state(*time_, state)};
+  StreamSearch search{*request.who, job == nullptr ? what.queue : job->spec.queue,
+                      job == nullptr ? nullptr : &job->spec, last_stream_host_,
+                      time_of_state(*time_, state)};
   search.who.groups = request.groups;
+  if (const std::string* const name = job == nullptr ? nullptr : output_place(*job).host) {
+    const auto own = state.hosts().find(*name);
+    const auto is_own = [&own](const Host& host) { return &host == &own->second; };
+    if (own != state.hosts().end() && is_new(own->second)) {
+      if (!is_usable(own->second)) {
+        if (gate_->hold(request, *name, time_->now_ms())) return nullptr;
+      } else if (!offers_streams(own->second, request.who->user)) {
+        return refuse(code::kWorkerLacksStreams(*name));
+      } else if (runs || find_stream_host(state, search, is_own) != nullptr) {
+        return &own->second;
+      }
+    }
+    if (runs) return refuse(code::kStreamWorkerOffline(*name));
+  }
   if (const Host* const host = find_stream_host(state, search, is_usable)) {
     last_stream_host_ = host->attrs.name;
     return host;

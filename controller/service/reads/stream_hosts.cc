@@ -6,7 +6,9 @@
 #include <memory>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "common/base/version.h"
+#include "model/accounting/queue_access.h"
 #include "model/types/host_names.h"
 
 namespace xce::service {
@@ -15,8 +17,23 @@ namespace {
 constexpr ClusterVersion kFirstWithStreams = 8;
 constexpr size_t kMaxStreamQueues = 32;  // that one request searches
 
+// Whether the user still has the rights by which the job entered its queue, which may be closed.
+bool keeps_access(const state::State& state, const StreamSearch& search, const Queue& queue) {
+  const JobSpec& job = *search.job;
+  if (needs_no_access(job)) return true;
+  const AccountChain chain = account_chain(state.policies(), job.account, job.user);
+  const bool has_left_account = !chain.empty() && chain.front()->user != job.user;
+  const std::vector<std::string>& groups = queue.allowed_groups;
+  const bool lacks_group = !groups.empty() &&
+                           !absl::c_linear_search(queue.allowed_users, job.user) &&
+                           absl::c_find_first_of(groups, search.who.groups) == groups.end();
+  return !has_left_account && !lacks_group &&
+         refusal_at_start(queue, chain, job.user, job.account, job.options->qos).empty();
+}
+
 // Limits that are reached do not matter here.
 bool may_submit_to(const state::State& state, const StreamSearch& search, const Queue& queue) {
+  if (!queue.open) return false;  // it refuses a job before it checks the user's rights
   Job job;
   job.spec.user = search.who.user;
   job.spec.uid = search.who.uid;
@@ -62,7 +79,9 @@ const Host* find_stream_host(const state::State& state, const StreamSearch& sear
   std::stable_partition(queues.begin(), queues.end(), is_named);
   queues.resize(std::min(queues.size(), kMaxStreamQueues));
   for (const Queue* const queue : queues) {
-    if (!(search.is_admitted && is_named(queue)) && !may_submit_to(state, search, *queue)) continue;
+    const bool has_job = search.job != nullptr && is_named(queue);
+    if (!(has_job && keeps_access(state, search, *queue)) && !may_submit_to(state, search, *queue))
+      continue;
     if (const Host* const host = stream_host_in(state, search, *queue, accept)) return host;
   }
   return nullptr;

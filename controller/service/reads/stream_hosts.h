@@ -1,5 +1,5 @@
-// Chooses a host for a file stream that is not bound to one: an upload, or the files of a job whose
-// host is away. A stream reaches only hosts on which its user may run jobs. PURE.
+// Chooses a host for a file stream that is not bound to one: an upload, or the files of a job that
+// does not run. A stream reaches only hosts on which its user may run jobs. PURE.
 #ifndef XCE_CONTROLLER_SERVICE_READS_STREAM_HOSTS_H_
 #define XCE_CONTROLLER_SERVICE_READS_STREAM_HOSTS_H_
 
@@ -15,10 +15,10 @@ namespace xce::service {
 bool offers_streams(const Host& host, const std::string& user);
 
 struct StreamSearch {
-  Identity who;              // with the groups
-  std::string queue;         // whose hosts come first; empty: the default queue
-  bool is_admitted = false;  // the user has had a job in `queue`
-  std::string after;         // hosts are taken in turn, beginning behind this name
+  Identity who;                  // with the groups
+  std::string queue;             // whose hosts come first; empty: the default queue
+  const JobSpec* job = nullptr;  // the user's job in `queue`, or null
+  std::string after;             // hosts are taken in turn, beginning behind this name
   int64_t now_ms = 0;
 };
 

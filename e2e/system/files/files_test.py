@@ -111,6 +111,10 @@ class FilesTest(unittest.TestCase):
     def submit(self, options):
         return self.run_ok(f"xce submit --quiet {options}")
 
+    def close_the_queue(self):
+        self.run_ok("xce queue close default", "root")
+        self.addCleanup(self.run_ok, "xce queue open default", "root")
+
     def start(self, script, **streams):
         streams = {"stdout": subprocess.PIPE, "stdin": subprocess.DEVNULL, **streams}
         process = self.enterContext(
@@ -217,6 +221,8 @@ class UploadTest(FilesTest):
         self.run_ok(f"xce queue modify default --allow-users {ANN}", "root")
         self.addCleanup(self.run_ok, "xce queue modify default --allow-users all", "root")
         self.refused("xce submit --upload . -- true", 1, "no host of the queues", BOB)
+        self.close_the_queue()
+        self.refused("xce submit --upload . -- true", 1, "no host of the queues", BOB)
 
 
 class CopyTest(FilesTest):
@@ -244,6 +250,33 @@ class CopyTest(FilesTest):
         for user in (BOB, "root"):
             self.refused(f"xce cp {job}:xce-{job}.out .", DENIED, "only its owner", user)
         self.assertEqual(self.run_ok(f"xce logs {job}", "root"), "private")
+
+    def test_an_old_job_gives_no_access_to_a_queue_that_its_user_has_lost(self):
+        job = self.submit(f"--wait -D {SHARED} -- echo hi")
+        self.close_the_queue()
+        self.assertEqual(self.run_ok(f"xce cp {job}:xce-{job}.out a; cat a"), "hi")
+        self.run_ok(f"xce queue modify default --allow-users {BOB}", "root")
+        self.addCleanup(self.run_ok, "xce queue modify default --allow-users all", "root")
+        self.refused(f"xce cp a {job}:", 1, "no host of the queues")
+        self.assertEqual(self.run_ok(f"xce logs {job}"), "hi")
+
+    def test_a_broken_copy_of_a_directory_starts_again_in_the_same_place(self):
+        job = self.submit("--wait --upload . -- mkdir out")
+        there = Path(self.job(job)["work_dir"])
+        for paths, source, copy in (
+            (f"{job}:out got", there / "out/a", self.here / "got"),
+            (f"got {job}:put", self.here / "got/a", there / "put"),
+        ):
+            self.run_ok(f"truncate -s 10G {source}")  # so that the first try cannot finish
+            command = self.start(f"xce cp {paths}")
+            while command.poll() is None and not copy.exists():
+                pass
+            children = Path(f"/proc/{command.pid}/task/{command.pid}/children").read_text()
+            source.unlink()
+            source.write_text("short")
+            os.kill(int(children), signal.SIGHUP)  # which makes it drop its connection
+            self.assertEqual(command.wait(), 0)
+            wait_until("only the file is there", lambda at=copy: os.listdir(at) == ["a"])
 
     def test_shows_progress_on_a_terminal(self):
         job = self.submit("--wait --upload . -- truncate -s 3M big")
@@ -298,7 +331,7 @@ class OutputTest(FilesTest):
         launcher.kill("n1")
         self.addCleanup(start_worker, "n1")
         self.assertEqual(self.run_ok(f"xce logs {shared}"), "hi")
-        self.assertIn("host n1 is away; reading the output on n2", self.errors)
+        self.assertIn("host n1 is not available; reading the output on n2", self.errors)
         self.assertEqual(self.run_ok(f"xce cp {shared}:xce-{shared}.out a; cat a"), "hi")
         self.refused(f"xce logs {local}", 1, "n1")
         self.refused(f"xce cp {local}:xce-{local}.out .", NOT_FOUND, "No such file")
