@@ -95,6 +95,16 @@ absl::StatusOr<Names> names_in(const std::string& directory) {
   return ask_git(directory, {});
 }
 
+// Git still lists the files of a directory that has been replaced by a link. `top` is canonical.
+// *plain is a directory that is known to have no link in its path.
+bool is_behind_link(const std::string& top, const std::string& path, std::string* plain) {
+  const std::string parent = (fs::path(top) / path).parent_path();
+  std::error_code error;
+  if (parent != *plain && fs::canonical(parent, error) != parent) return !error;
+  *plain = parent;
+  return false;
+}
+
 // Adds the entry at `path`, or its directory to `nested` if that is a repository.
 absl::Status add_local_entry(const std::string& top, const std::string& path, Manifest* manifest,
                              Names* nested) {
@@ -123,6 +133,7 @@ absl::StatusOr<Manifest> list_local_files(const std::string& directory) {
   if (error || !fs::is_directory(top, error))
     return absl::InvalidArgumentError(error ? error.message() : "it is not a directory");
   Manifest manifest;
+  std::string plain;
   for (Names prefixes = {""}; !prefixes.empty();) {
     const std::string prefix = prefixes.back();
     prefixes.pop_back();
@@ -130,7 +141,8 @@ absl::StatusOr<Manifest> list_local_files(const std::string& directory) {
     // Git lists a file with a conflict several times.
     for (std::string name : std::set<std::string>(names.begin(), names.end())) {
       if (absl::EndsWith(name, "/")) name.pop_back();
-      if (name != ".") RETURN_IF_ERROR(add_local_entry(top, prefix + name, &manifest, &prefixes));
+      if (name == "." || is_behind_link(top, prefix + name, &plain)) continue;
+      RETURN_IF_ERROR(add_local_entry(top, prefix + name, &manifest, &prefixes));
     }
   }
   std::sort(manifest.begin(), manifest.end(),

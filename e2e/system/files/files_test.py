@@ -152,6 +152,8 @@ class UploadTest(FilesTest):
         )
         self.assertEqual(self.uploaded("src"), ["a"])
         self.assertEqual(self.uploaded("build"), ["b"])
+        self.run_ok("git add src/a; mv src build; ln -s build/src src")
+        self.assertEqual(self.uploaded("."), [".gitignore", "kept.log", "link", "nested/n", "src"])
 
     def test_each_job_has_its_own_copy_and_a_run_can_be_repeated(self):
         self.run_ok("echo first >text; head -c 3M /dev/urandom >big; echo 'cat text' >show")
