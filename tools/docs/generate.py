@@ -102,6 +102,7 @@ def served_sections() -> dict[str, str]:
         work = fetch(api, "/metrics", "xce_pool_hosts{")
         primary = site.metrics_addresses[site.primary() - 1]
         controller = fetch(primary, "/metrics", "xce_raft_peer_match_index{")
+        site.xce("serve", "stop", "web")
     return {
         "objects": reference.objects(openapi, BASES),
         "operations": reference.operations(openapi),
