@@ -52,9 +52,8 @@ bool is_same_entry(const LineEntry& a, const LineEntry& b) {
 
 class SiteRun {
  public:
-  // Unless it `checks`, it only collects the decisions.
-  SiteRun(const Site& site, std::string* trace, bool checks)
-      : site_(site), trace_(trace), checks_(checks), cluster_(&site, trace, &found_) {}
+  SiteRun(const Site& site, std::string* trace)
+      : site_(site), trace_(trace), cluster_(&site, trace, &found_) {}
 
   SiteResult run() {
     for (int64_t busy_ms = kBeginningMs; cluster_.now_ms() < busy_ms + kQuietMs;) {
@@ -70,14 +69,13 @@ class SiteRun {
         found_.push_back({"never settles", ""});
         return finish();
       }
-      if (checks_) check_settled();
-      if (checks_ || site_.order.fair_share) bills_.add_tick(situation({}));
+      check_settled();
+      bills_.add_tick(situation({}));
       take_findings();
       const bool is_busy = cluster_.state().stats().running != 0 || cluster_.has_arrivals();
       if (is_busy) busy_ms = cluster_.now_ms();
       if (!is_busy && cluster_.state().stats().pending == 0) break;
     }
-    if (!checks_) return finish();
     check_none_is_left(situation(cluster_.line()), &found_);
     check_unstarted_estimates();
     check_usage();
@@ -85,8 +83,6 @@ class SiteRun {
       found_.push_back({"jobs never start", ""});
     return finish();
   }
-
-  const SiteCluster& cluster() const { return cluster_; }
 
  private:
   Situation situation(const std::vector<LineEntry>& line) {
@@ -130,9 +126,9 @@ class SiteRun {
   bool settle() {
     bool has_evicted = false, has_decided = false;
     for (int rounds = 0, passes = 0; rounds < kMostRounds && passes < kMostPasses; ++rounds) {
-      const Outset outset = checks_ ? read_outset() : Outset();
+      const Outset outset = read_outset();
       const sched::Plan round = cluster_.step();
-      if (checks_) check_decision(outset, round);
+      check_decision(outset, round);
       if (!carry_out(round)) return false;
       take_findings();
       if (site_.interrupts_passes && !awaits_rounds(site_) && round.has_decisions()) {
@@ -310,7 +306,6 @@ class SiteRun {
 
   const Site& site_;
   std::string* const trace_;
-  const bool checks_;
   Findings found_;  // in this tick
   SiteCluster cluster_;
   PreemptionChecks preemptions_{&found_};
@@ -336,7 +331,7 @@ void SiteResult::count(const SiteResult& other) {
 
 SiteResult run_site(const Site& site, std::string* trace) {
   if (site.follows_suggestions) return follow_suggestions(site, trace);
-  return SiteRun(site, trace, /*checks=*/true).run();
+  return SiteRun(site, trace).run();
 }
 
 }  // namespace xce::planning

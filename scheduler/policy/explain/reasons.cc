@@ -337,13 +337,14 @@ class QueueFront {
   const JobRecord* first_ = nullptr;
 };
 
-// "; next in line, starts by 10:32 UTC at the latest", or "" if the promise has no time.
+// "; next in line, starts by 10:32 UTC at the latest, ...", or "" if the promise has no time.
 std::string latest_start_words(const View& view, const ClassKey& key, int64_t promised_ms) {
   constexpr int64_t kDefaultGraceMs = int64_t{kDefaultGraceS} * 1000;  // which holds omit
   const HostReservation* const named = view.reservation(key);
   if (promised_ms == 0 || (named != nullptr && !named->times.is_active(promised_ms))) return "";
   return absl::StrCat("; next in line, starts by ",
-                      utc_words(promised_ms + kDefaultGraceMs, view.now_ms()), " at the latest");
+                      utc_words(promised_ms + kDefaultGraceMs, view.now_ms()),
+                      " at the latest, unless a job gets ahead of it");
 }
 
 // Collects the changes of one pass.

@@ -80,7 +80,7 @@ TEST(Reasons, TheFirstInLineIsToldWhenItStartsAtTheLatest) {
   s.round();
   EXPECT_EQ(s.reason(2),
             "waiting for 4 free cpus; the most available on one host is 2; next in line, "
-            "starts by 10:52 UTC at the latest");
+            "starts by 10:52 UTC at the latest, unless a job gets ahead of it");
   EXPECT_EQ(s.reason(3), "waiting for 4 free cpus; the most available on one host is 2");
 }
 
