@@ -215,6 +215,7 @@ std::vector<Job> depart(ApplyContext& context) {
     }
     departed.push_back(jobs.remove(id));
     const Job& job = departed.back();
+    context.tables.books.take_assumed_loss(id);
     context.tables.keys.job_removed(job.spec, job.tasks, context.tables.served_ms);
     context.jobs.erase(id);
     context.jobs_removed[id] = job.tasks;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 
 namespace xce::state {
 namespace {
@@ -20,6 +21,22 @@ void add_parts(const CapacityParts& more, CapacityParts* sums) {
   for (size_t part = 0; part < more.size(); ++part) (*sums)[part] += more[part];
 }
 
+LedgerSeries::const_iterator first_point_after(const LedgerSeries& series, LedgerTime time) {
+  return std::partition_point(series.begin(), series.end(),
+                              [time](const LedgerPoint& point) { return point.last <= time; });
+}
+
+// Appends the spans that end after `time` and lie within a point, or between two with a rate.
+void append_used_spans(const LedgerSeries& series, LedgerTime time, std::vector<LedgerSpan>* out) {
+  uint64_t rate = 0;
+  LedgerTime from = 0;
+  for (const LedgerPoint& point : series) {
+    if (rate == 0) from = point.first;
+    rate += point.change;
+    if (rate == 0 && point.last > time) out->push_back({from, point.last});
+  }
+}
+
 }  // namespace
 
 template <typename Edit>
@@ -29,6 +46,7 @@ void Books::edit(TallyColumn& column, const Edit& change) {
   change(column.series);
   points_ += column.series.size();
   if (column.series.size() > kMaxSeriesPoints) ++long_series_;
+  if (!column.series.empty()) latest_point_ = std::max(latest_point_, column.series.back().last);
 }
 
 void Books::change_rate_at(TallyColumn& column, LedgerTime time, uint64_t by) {
@@ -36,44 +54,111 @@ void Books::change_rate_at(TallyColumn& column, LedgerTime time, uint64_t by) {
   column.rate += by;
   edit(column, [&](LedgerSeries& series) {
     change_rate(series, time, by);
-    merge_points(by_whole_periods(head_.periods), 2, &series);
+    if (series.back().last == time) merge_points(by_whole_periods(head_.periods), 2, &series);
   });
 }
 
-void Books::interrupt(LedgerSpan span, bool as_unknown) {
+CapacityRates Books::present_rates() const {
+  CapacityRates rates;
+  for (const auto& [key, tally] : tallies_) {
+    if (key.book != LedgerBook::kCapacity) break;
+    for (size_t part = 0; part < report::kCapacityParts; ++part) {
+      const auto column = tally.find(report::kCapacityPartNames[part]);
+      if (column != tally.end()) rates[key][part] = column->second.rate;
+    }
+  }
+  return rates;
+}
+
+void Books::apply_rates(const CapacityRates& rates, LedgerTime time, int64_t sign,
+                        bool as_unknown) {
+  for (const auto& [key, parts] : rates) {
+    Tally& tally = tally_of(key);
+    for (size_t part = 0; part < parts.size(); ++part) {
+      if (parts[part] == 0) continue;
+      change_rate_at(tally[report::kCapacityPartNames[as_unknown ? report::kUnknown : part]], time,
+                     parts[part] * static_cast<uint64_t>(sign));
+    }
+  }
+}
+
+LedgerTime Books::next_records() const {
+  const LedgerTime present = head_.recorded_until;
+  LedgerTime next = UINT32_MAX;
+  if (latest_point_ <= present) return next;
+  for (const auto& [key, tally] : tallies_) {
+    if (key.book != LedgerBook::kCapacity) break;
+    for (const auto& [name, column] : tally) {
+      const auto point = first_point_after(column.series, present);
+      if (point != column.series.end()) next = std::min(next, std::max(point->first, present));
+    }
+  }
+  return next;
+}
+
+void Books::move_present(LedgerTime time) {
+  const CapacityRates rates = present_rates();
+  apply_rates(rates, head_.recorded_until, -1, /*as_unknown=*/false);
+  std::vector<LedgerSpan> used;
+  for (const auto& [key, tally] : tallies_) {
+    if (key.book != LedgerBook::kCapacity) break;
+    for (const auto& [name, column] : tally) append_used_spans(column.series, time, &used);
+  }
+  std::sort(used.begin(), used.end(), [](LedgerSpan a, LedgerSpan b) { return a.from < b.from; });
+  for (const LedgerSpan span : used)
+    if (span.from <= time) time = std::max(time, span.to);
+  apply_rates(rates, time, 1, /*as_unknown=*/false);
+  head_.recorded_until = time;
+}
+
+void Books::shorten_silence(LedgerTime time) {
   for (auto& [key, tally] : tallies_) {
     if (key.book != LedgerBook::kCapacity) break;
-    uint64_t total = 0;
-    for (auto& [name, column] : tally) {
-      const uint64_t rate = column.rate;
-      change_rate_at(column, span.from, 0 - rate);
-      change_rate_at(column, span.to, rate);
-      total += rate;
+    const auto unknown = tally.find(report::kCapacityPartNames[report::kUnknown]);
+    if (unknown == tally.end()) continue;
+    const LedgerSeries& series = unknown->second.series;
+    const auto next = first_point_after(series, time);
+    if (next == series.end() || next->first <= time) continue;
+    const LedgerTime end = next->first;
+    const uint64_t rate = final_rate({series.begin(), next});
+    change_rate_at(unknown->second, time, 0 - rate);
+    change_rate_at(unknown->second, end, rate);
+  }
+}
+
+void Books::record_until(LedgerTime time) {
+  const int64_t known_until = int64_t{head_.recorded_until} + kMaxSilenceS;
+  while (head_.recorded_until < time) {
+    const LedgerTime records = next_records(), until = std::min(time, records);
+    if (known_until < until) {
+      const LedgerTime from = std::max(static_cast<LedgerTime>(known_until), head_.recorded_until);
+      const CapacityRates rates = present_rates();
+      apply_rates(rates, from, -1, /*as_unknown=*/false);
+      apply_rates(rates, from, 1, /*as_unknown=*/true);
+      apply_rates(rates, until, -1, /*as_unknown=*/true);
+      apply_rates(rates, until, 1, /*as_unknown=*/false);
     }
-    if (!as_unknown || total == 0) continue;
-    TallyColumn& unknown = tally[report::kCapacityPartNames[report::kUnknown]];
-    change_rate_at(unknown, span.from, total);
-    change_rate_at(unknown, span.to, 0 - total);
+    head_.recorded_until = until;
+    if (records <= time) move_present(until);
   }
 }
 
 void Books::advance(LedgerTime now, int64_t step_s) {
   now = std::max<LedgerTime>(now, 1);
   if (head_.began == 0) head_.began = head_.recorded_until = now;
-  // The present on the clock that the books have followed so far. Reads may have reached it.
+  // First to the present on the clock before the step, because reads may have reached it.
   const bool is_small_step_forward = step_s > 0 && step_s <= kMaxAbsorbedStepS;
-  const LedgerTime before = std::max(
-      head_.recorded_until, ledger_time((now - (is_small_step_forward ? 0 : step_s)) * 1000));
-  if (before - head_.recorded_until > kMaxSilenceS)
-    interrupt({head_.recorded_until + kMaxSilenceS, before}, /*as_unknown=*/true);
-  head_.recorded_until = std::max(before, now);
-  if (std::abs(int64_t{now} - before) <= kMaxAbsorbedStepS) return;
-  interrupt({before, now}, /*as_unknown=*/false);
-  head_.recorded_until = now;
+  record_until(ledger_time((now - (is_small_step_forward ? 0 : step_s)) * 1000));
+  if (step_s == 0 || std::abs(int64_t{now} - head_.recorded_until) <= kMaxAbsorbedStepS)
+    return record_until(now);
+  // A clock that was wrong from its start has made an outage seem that long.
+  if (step_s < 0) shorten_silence(now);
+  move_present(now);
   head_.began = std::min(head_.began, now);
 }
 
 TallyKey Books::bounded(const TallyKey& key) const {
+  if (key.book == kAssumedLosses) return key;
   const bool is_capacity = key.book == LedgerBook::kCapacity;
   size_t bytes = 0;
   for (const std::string& name : key.names) bytes += name.size();
@@ -123,13 +208,8 @@ CapacityRates Books::difference_to(const CapacityRates& rates) const {
   CapacityRates net;
   for (const auto& [key, parts] : rates)
     if (parts != CapacityParts{}) add_parts(parts, &net[bounded(key)]);
-  for (const auto& [key, tally] : tallies_) {
-    if (key.book != LedgerBook::kCapacity) break;
-    for (size_t part = 0; part < report::kCapacityParts; ++part) {
-      const auto column = tally.find(report::kCapacityPartNames[part]);
-      if (column != tally.end()) net[key][part] -= column->second.rate;
-    }
-  }
+  for (const auto& [key, parts] : present_rates())
+    for (size_t part = 0; part < parts.size(); ++part) net[key][part] -= parts[part];
   return net;
 }
 
@@ -156,6 +236,31 @@ void Books::count(const TallyKey& key, const std::vector<TimeUsed>& amounts) {
   }
 }
 
+void Books::recount(const TallyKey& key, LedgerTime time, const TimeUsed& amount,
+                    const std::string& to) {
+  Tally& tally = tally_of(bounded(key));
+  edit(tally[amount.resource], [&](LedgerSeries& series) {
+    uint64_t& sum = point_at(series, time).amount;
+    sum -= std::min(sum, amount.seconds);
+  });
+  if (to.empty()) return;
+  edit(tally[to], [&](LedgerSeries& series) {
+    uint64_t& sum = point_at(series, time).amount;
+    sum = saturating_add(sum, amount.seconds);
+  });
+}
+
+std::pair<TallyKey, Tally> Books::take_assumed_loss(JobId job) {
+  if (tallies_.empty() || tallies_.rbegin()->first.book != kAssumedLosses) return {};
+  const TallyKey first{kAssumedLosses, {absl::StrCat(job)}};
+  const auto found = tallies_.lower_bound(first);
+  if (found == tallies_.end() || found->first.names[kLossJob] != first.names[kLossJob]) return {};
+  auto taken = tallies_.extract(found);
+  --sizes_[kAssumedLosses];
+  for (const auto& [name, column] : taken.mapped()) points_ -= column.series.size();
+  return {std::move(taken.key()), std::move(taken.mapped())};
+}
+
 void Books::compact(size_t max_points) {
   const LedgerTime now = head_.recorded_until;
   for (LedgerTime& from : head_.periods.kept_from) from = std::min(from, now);
@@ -176,8 +281,10 @@ void Books::compact(size_t max_points) {
 }
 
 bool Books::restore(const TallyKey& key, Tally tally) {
-  const bool is_tallied = key.book >= LedgerBook::kCapacity && key.book <= LedgerBook::kHostLosses;
-  const size_t names = key.book == LedgerBook::kHostLosses ? 1 : 3;
+  const bool is_tallied = key.book >= LedgerBook::kCapacity && key.book <= kAssumedLosses;
+  const size_t names = key.book == kAssumedLosses            ? kLossNames
+                       : key.book == LedgerBook::kHostLosses ? 1
+                                                             : 3;
   const auto is_valid = [](const auto& entry) { return is_in_order(entry.second.series); };
   if (!is_tallied || key.names.size() != names || tallies_.count(key) != 0 ||
       !std::all_of(tally.begin(), tally.end(), is_valid))

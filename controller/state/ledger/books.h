@@ -1,6 +1,6 @@
 // The ledger's books of capacity, efficiency and losses. Each line of a book is a *tally*: some
-// named series with at most one point per hour. Everything is booked at the present, so the past
-// never changes. docs/internals/ledger.md explains it. PURE.
+// named series with at most one point per hour. Everything but a correction is booked at the
+// present, so the past stays as it is. docs/internals/ledger.md explains it. PURE.
 #ifndef XCE_CONTROLLER_STATE_LEDGER_BOOKS_H_
 #define XCE_CONTROLLER_STATE_LEDGER_BOOKS_H_
 
@@ -9,6 +9,7 @@
 #include <map>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "controller/state/ledger/ledger.h"
@@ -19,6 +20,10 @@ namespace xce::state {
 inline constexpr size_t kMaxCapacityTallies = 10'000, kMaxTallyKeyBytes = 16'384;
 // A serving primary writes entries more often. After this time without one, capacity is unknown.
 inline constexpr LedgerTime kMaxSilenceS = 300;
+// The book of losses that a late result can still correct. It has at most one tally per job in the
+// state, and no query reads it. The hosts' periods are not tallies, so their number is free.
+inline constexpr LedgerBook kAssumedLosses = LedgerBook::kHostPeriods;
+enum AssumedLossName { kLossJob, kLossAccount, kLossUser, kLossQueue, kLossHost, kLossNames };
 
 struct TallyKey {
   LedgerBook book = LedgerBook::kCapacity;
@@ -77,6 +82,10 @@ class Books {
 
   // Adds amounts to a book other than capacity.
   void count(const TallyKey& key, const std::vector<TimeUsed>& amounts);
+  // Takes an amount that was counted at `time` out of a column, and adds it to `to` if that is set.
+  void recount(const TallyKey& key, LedgerTime time, const TimeUsed& amount, const std::string& to);
+  // Removes the job's tally from kAssumedLosses, and returns it. It is empty if there is none.
+  std::pair<TallyKey, Tally> take_assumed_loss(JobId job);
 
   // Merges a bounded number of points if there are too many. Call it once per entry.
   void compact(size_t max_points = kMaxLedgerPoints);
@@ -95,13 +104,23 @@ class Books {
   template <typename Edit>
   void edit(TallyColumn& column, const Edit& change);
   void change_rate_at(TallyColumn& column, LedgerTime time, uint64_t by);
-  // Takes all rates out of their parts at span.from, and puts them back at span.to.
-  void interrupt(LedgerSpan span, bool as_unknown);
+  // Adds the present rates, multiplied by 1 or -1, from `time` on: to their parts, or as unknown.
+  void apply_rates(const CapacityRates& rates, LedgerTime time, int64_t sign, bool as_unknown);
+  CapacityRates present_rates() const;
+  // Continues the present rates until `time`, except where there are records already.
+  void record_until(LedgerTime time);
+  // Ends the rates at the present, and begins them at the first time from `time` on without records.
+  void move_present(LedgerTime time);
+  // Ends the unknown period around `time` there.
+  void shorten_silence(LedgerTime time);
+  // Where the next records after the present begin, or UINT32_MAX.
+  LedgerTime next_records() const;
 
   BooksHead head_;
   std::map<TallyKey, Tally> tallies_;
   std::map<LedgerBook, size_t> sizes_;  // derived, like the next two
   size_t points_ = 0, long_series_ = 0;
+  LedgerTime latest_point_ = 0;  // derived: no series has a later point
 };
 
 }  // namespace xce::state

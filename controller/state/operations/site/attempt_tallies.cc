@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/numeric/int128.h"
+#include "absl/strings/str_cat.h"
 #include "controller/state/operations/site/charges.h"
 #include "model/types/gpu_series.h"
 
@@ -84,11 +85,37 @@ void tally_loss(Tables& tables, const Job& job, const LostWork& work) {
     amounts.push_back({report::tally_name(name, resource),
                        work.rates.during(*Resources::kind_named(resource), work.seconds)});
   }
-  tables.books.count(tally_key_of(tables, LedgerBook::kLosses, job.spec), amounts);
-  if (cause != report::kHostLoss) return;
+  const TallyKey key = tally_key_of(tables, LedgerBook::kLosses, job.spec);
+  tables.books.count(key, amounts);
   const std::string& lost = job.attempts->lost_host;
-  tables.books.count({LedgerBook::kHostLosses, {lost.empty() ? job.allocs.front().host : lost}},
+  const std::string& host = lost.empty() ? job.allocs.front().host : lost;
+  if (cause == report::kHostLoss) tables.books.count({LedgerBook::kHostLosses, {host}}, amounts);
+  if (job.attempts->assumed_ms == 0) return;
+  tables.books.count({kAssumedLosses,
+                      {absl::StrCat(job.id), key.names[0], key.names[1], key.names[2],
+                       cause == report::kHostLoss ? host : ""}},
                      amounts);
+}
+
+void correct_loss(Tables& tables, const Job& job) {
+  const auto [assumed, tally] = tables.books.take_assumed_loss(job.id);
+  if (tally.empty()) return;
+  const std::vector<std::string>& names = assumed.names;
+  const bool has_failed = job.state != JobState::kCompleted, of_host = !names[kLossHost].empty();
+  if (has_failed && !of_host) return;
+  const TallyKey key{LedgerBook::kLosses,
+                     {names[kLossAccount], names[kLossUser], names[kLossQueue]}};
+  for (const auto& [name, column] : tally) {
+    const std::string as_failure = report::tally_name(report::kLossCauseNames[report::kFailure],
+                                                      name.substr(name.find(' ') + 1));
+    for (const LedgerPoint& point : column.series) {
+      const TimeUsed amount{name, point.amount};
+      tables.books.recount(key, point.first, amount, has_failed ? as_failure : "");
+      if (of_host)
+        tables.books.recount({LedgerBook::kHostLosses, {names[kLossHost]}}, point.first, amount,
+                             "");
+    }
+  }
 }
 
 }  // namespace xce::state

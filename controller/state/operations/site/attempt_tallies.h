@@ -21,6 +21,8 @@ struct LostWork {
 };
 // Does nothing for an attempt that has completed, was cancelled or never started.
 void tally_loss(Tables& tables, const Job& job, const LostWork& work);
+// The result of an attempt has replaced its assumed end. Takes the loss out of the hour that has it.
+void correct_loss(Tables& tables, const Job& job);
 
 }  // namespace xce::state
 

@@ -118,6 +118,34 @@ TEST_F(Capacity, OmitsTheYearsThatAWrongClockSkips) {
   EXPECT_EQ(minutes(), (Sums{{"idle", 55 * 8}}));
 }
 
+TEST_F(Capacity, CountsOnceTheHoursThatPassTwice) {
+  serve(180);
+  const int64_t end_ms = time_ms;
+  step_clock(-2 * kHourMs);
+  order_host(HostAction::kDrain, "n2");
+  serve(180);
+  EXPECT_EQ(minutes("cpu", end_ms), (Sums{{"idle", 180 * 8}}));
+  EXPECT_EQ(minutes(), (Sums{{"idle", 180 * 8 + 60 * 4}, {"drained", 60 * 4}}));
+}
+
+TEST_F(Capacity, SkipsWhatItRecordedWhileTheClockWasAhead) {
+  serve(10);
+  step_clock(2 * kHourMs);
+  serve(5);
+  step_clock(-2 * kHourMs);
+  order_host(HostAction::kDrain, "n2");
+  serve(165);
+  EXPECT_EQ(minutes(), (Sums{{"idle", 15 * 8 + 160 * 4}, {"drained", 160 * 4}}));
+}
+
+TEST_F(Capacity, DoesNotWaitForTheEndOfAnOutageThatAWrongClockInvented) {
+  time_ms += 4000 * kDayMs;
+  outage(0);
+  step_clock(20 * 60'000 - 4000 * kDayMs);
+  serve(40);
+  EXPECT_EQ(minutes(), (Sums{{"idle", 45 * 8}, {"unknown", 15 * 8}}));
+}
+
 TEST_F(Capacity, KeepsTheHistoryOfARemovedHost) {
   serve(1);
   order_host(HostAction::kDrain, "n2", "bad fan");
@@ -163,6 +191,33 @@ TEST_F(Capacity, BlamesAHostForTheWorkSinceTheLastCheckpoint) {
   EXPECT_EQ(sums_of(LedgerBook::kLosses), expected);
   EXPECT_EQ(sums_of(LedgerBook::kHostLosses), expected);
   EXPECT_EQ(read(LedgerBook::kHostLosses).tallies.at(0).key, std::vector<std::string>{"n2"});
+}
+
+TEST_F(Capacity, TakesBackALossWhenTheResultArrivesLate) {
+  const JobId completed = start(job_with(true), {"n1"}), failed = start(a_job(), {"n1"});
+  const JobId lost = start(a_job(), {"n1"});
+  serve(2);
+  silence("n1");
+  serve(5);
+  EXPECT_EQ(give_up(HostAction::kFenced, "n1"), 0);
+  EXPECT_EQ(sums_of(LedgerBook::kLosses), (Sums{{"host attempts", 3}, {"host cpu", 360}}));
+  serve(90);
+  for (const JobId id : {completed, failed}) {
+    Report result = report("n1", NotifyKind::kFinish, id);
+    result.attempt = 1;
+    result.outcome = id == failed ? JobState::kFailed : JobState::kCompleted;
+    result.time_ms = start_ms_ + 180'000;
+    result.usage.wall_ms = 180'000;
+    notify("n1", {result});
+    EXPECT_EQ(job(id).state, result.outcome);
+  }
+  EXPECT_EQ(job(lost).state, JobState::kLost);
+  const Sums of_host = {{"host attempts", 1}, {"host cpu", 120}};
+  EXPECT_EQ(sums_of(LedgerBook::kHostLosses), of_host);
+  Sums all = {{"failure attempts", 1}, {"failure cpu", 120}};
+  all.insert(of_host.begin(), of_host.end());
+  EXPECT_EQ(sums_of(LedgerBook::kLosses), all);
+  EXPECT_EQ(sums_of(LedgerBook::kEfficiency)["attempts"], 2u);
 }
 
 TEST_F(Capacity, TellsTheOtherCausesOfLostWorkApart) {

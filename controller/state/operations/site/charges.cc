@@ -191,6 +191,7 @@ void repair_charges(Tables& tables) {
 }
 
 void start_charge(ApplyContext& context, const Job& job) {
+  context.tables.books.take_assumed_loss(job.id);  // the earlier attempt's loss is final now
   if (context.tables.follows(rule::kLedger)) meter_attempt(context.tables, job, context.now_ms);
 }
 

@@ -10,6 +10,7 @@
 #include "controller/state/operations/jobs/attempts/moves.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
 #include "controller/state/operations/jobs/attempts/recovery.h"
+#include "controller/state/operations/site/attempt_tallies.h"
 #include "model/codes/signals.h"
 #include "model/types/attempt_numbers.h"
 #include "model/types/attempts.h"
@@ -144,6 +145,8 @@ void correct_assumed_end(ApplyContext& context, const std::string& host, const R
   job.reason = std::move(reason);
   context.touch(job);
   jobs.set_end(job, end_ms);
+  correct_loss(context.tables, job);
+  if (attempt.usage.wall_ms == 0) tally_efficiency(context.tables, job, end_ms);
 }
 
 }  // namespace xce::state
