@@ -14,6 +14,7 @@
 #include "common/base/status_macros.h"
 #include "controller/history/keys.h"
 #include "model/text/given_variables.h"
+#include "submission/inheritance/named_variables.h"
 #include "submission/sheet/sheet_rows.h"
 
 namespace xce::history {
@@ -86,16 +87,20 @@ std::optional<JobBody> without_environment(const JobBody& body) {
     if (entry.compare(0, kExport.size(), kExport) == 0)
       exported = absl::StrCat(",", entry.substr(kExport.size()), ",");
   }
-  std::vector<std::string> kept;
+  std::vector<std::string> kept, deleted;
   for (const std::string& entry : body.env.list()) {
     const bool is_of_slurm =
         absl::StartsWith(entry, "SLURM_") && !absl::StartsWith(entry, "SLURM_JWT=");
     if (is_of_slurm || (!sheet.empty() && entry == sheet) ||
-        absl::StartsWith(entry, cli::kGivenVariables) ||
+        absl::StartsWith(entry, cli::kGivenVariables) || absl::StartsWith(entry, kNamedVariables) ||
         (!exported.empty() && is_exported(entry, exported)))
       kept.push_back(entry);
+    else
+      deleted.push_back(entry);
   }
-  if (kept.size() == body.env.size()) return std::nullopt;
+  if (deleted.empty()) return std::nullopt;
+  std::string named = named_variables_entry(body.script, body.args, std::move(deleted));
+  if (!named.empty()) kept.push_back(std::move(named));
   return JobBody{body.script, body.args, SharedTexts(std::move(kept))};
 }
 

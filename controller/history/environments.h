@@ -1,6 +1,7 @@
 // A job's environment often holds secrets, such as cloud keys, so the history does not keep it.
 // Only the variables that are part of the request stay: a sample sheet, those of Slurm's commands
-// with the values in --export, and the names of those that were given with --env.
+// with the values in --export, and the names of those that were given with --env or that the
+// script names.
 #ifndef XCE_CONTROLLER_HISTORY_ENVIRONMENTS_H_
 #define XCE_CONTROLLER_HISTORY_ENVIRONMENTS_H_
 

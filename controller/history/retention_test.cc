@@ -60,6 +60,14 @@ TEST_F(RetentionTest, OnlyTheVariablesOfTheRequestAreArchived) {
   EXPECT_EQ(jobs[2].deleted, DeletedPart::kNothing);
 }
 
+TEST_F(RetentionTest, TheNamesOfTheVariablesThatAScriptUsesAreArchived) {
+  const std::vector<std::string> env = {"SAMPLE=liver", "LANE=2", "AMPLE=1", "HOME=/home/ann"};
+  const JobBody kept = without_environment({"cat $HOME/${SAMPLE}.fq", {"$LANE"}, env}).value();
+  EXPECT_THAT(kept.env.list(), testing::ElementsAre(testing::MatchesRegex(
+                                   "XCE_NAMED_VARIABLES=LANE:[0-9a-f]{1,4},SAMPLE:[0-9a-f]{1,4}")));
+  EXPECT_FALSE(without_environment(kept).has_value());
+}
+
 TEST_F(RetentionTest, APurgeLeavesNoStoredEnvironmentInAnyFile) {
   const std::string secret = noise(64);
   const std::vector<std::string> env = {"KEY=" + secret};

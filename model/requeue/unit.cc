@@ -221,7 +221,7 @@ void UnitFinder::exclude(const JobEffect& refusal) {
   left_out_.back().downstream = selected_.count(refusal.job) == 0;
 }
 
-absl::StatusOr<Unit> UnitFinder::find() {
+absl::StatusOr<Unit> UnitFinder::find(bool by_filter) {
   do {
     unit_.clear();
     unit_arrays_.clear();
@@ -238,7 +238,9 @@ absl::StatusOr<Unit> UnitFinder::find() {
   unit.left_out = left_out_;
   for (const JobId id : unit_) {
     const Job& record = *tasks_.at(id).record;
-    (selected_.count(id) != 0 ? unit.selected : unit.downstream).push_back(id);
+    const bool only_follows = by_filter && record.state == JobState::kKilled &&
+                              record.start_ms == 0 && follows_unit(tasks_.at(id));
+    (selected_.count(id) != 0 && !only_follows ? unit.selected : unit.downstream).push_back(id);
     unit.finished += is_ended(record.state) ? 1 : 0;
     unit.without_environment += record.deleted == DeletedPart::kEnvironment ? 1 : 0;
   }

@@ -34,7 +34,9 @@ class UnitFinder {
 
   // Leaves out jobs that the controllers would refuse.
   void exclude(const JobEffect& refusal);
-  absl::StatusOr<Unit> find();
+  // `by_filter`: the caller has not named the jobs. One that never started and depends on the unit
+  // then counts as downstream, because the changes for the jobs that failed are not meant for it.
+  absl::StatusOr<Unit> find(bool by_filter = false);
 
  private:
   struct Task {

@@ -69,6 +69,14 @@ TEST_F(UnitTest, TakesOnlyThePartnersOfRepeatedTasksAndWhatMergesThem) {
   EXPECT_TRUE(unit.left_out.empty());
 }
 
+TEST_F(UnitTest, AFilterSelectsNoJobThatOnlyLackedItsInput) {
+  add_pipeline();
+  const Unit unit = *finder({11, 21, 22, 30}).find(/*by_filter=*/true);
+  EXPECT_EQ(unit.selected, (Ids{11, 22}));
+  EXPECT_EQ(unit.downstream, (Ids{21, 30}));
+  EXPECT_EQ(finder({11, 21}).find()->selected, (Ids{11, 21})) << "named jobs get the changes";
+}
+
 TEST_F(UnitTest, AJobThatNeedsAWholeArrayStaysOutOfAPartialRepair) {
   add_pipeline();
   const Unit unit = *finder({11}).find();

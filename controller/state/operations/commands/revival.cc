@@ -1,6 +1,7 @@
 #include "controller/state/operations/commands/revival.h"
 
 #include <iterator>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "model/text/given_variables.h"
 #include "model/text/variable_list.h"
 #include "model/types/size.h"
+#include "submission/inheritance/named_variables.h"
 
 namespace xce::state {
 namespace {
@@ -18,13 +20,21 @@ namespace {
 constexpr size_t kMaxRestoredBytes = size_t{64} << 20;  // with a copy of the environment per script
 
 // The caller's variables, then what the history has kept. A variable that the job was given is
-// never taken from the caller's environment, where it may have another value.
+// never taken from the caller's environment, and one that it names only if it has the same value.
 CodedText restore_environment(const JobControl& control, Job* job) {
   const JobBody& kept = *job->spec.body;
   const cli::VariableList given_again(control.variables);
   cli::VariableList all(control.environment);
-  for (const std::string& entry : kept.env.list()) all.put(entry);
-  for (const std::string& name : cli::given_variables(kept.env.list())) {
+  std::set<std::string> needed = cli::given_variables(kept.env.list());
+  for (const std::string& entry : kept.env.list()) {
+    if (!absl::StartsWith(entry, kNamedVariables)) {
+      all.put(entry);
+      continue;
+    }
+    const std::vector<std::string> changed = changed_variables(entry, control.environment);
+    needed.insert(changed.begin(), changed.end());
+  }
+  for (const std::string& name : needed) {
     const std::string* const entry = given_again.find(name);
     if (entry == nullptr) {
       return code::kRequeueVariableDeleted(controls::label(controls::all_of(*job)), name);

@@ -2,6 +2,7 @@
 #include "controller/state/tables/tables.h"
 #include "controller/state/testing/state_testutil.h"
 #include "model/codes/requeues.h"
+#include "submission/inheritance/named_variables.h"
 
 namespace xce::state {
 namespace {
@@ -146,6 +147,27 @@ TEST_F(UnitRequeue, OnlyTheOwnerReplacesADeletedEnvironment) {
   requeue.archived.at(0).deleted = DeletedPart::kEnvironment;
   requeue.environment = {"HOME=/now"};
   EXPECT_TRUE(dry_run(&requeue, root()).effects.at(0).message.is(code::kRequeueEnvironmentDeleted));
+  dry_run(&requeue);
+  EXPECT_EQ(c.says(alice(), requeue), "ok: job 1 PENDING");
+  EXPECT_EQ(c.job(1).spec.body->env.list(), requeue.environment);
+}
+
+TEST_F(UnitRequeue, AnArchivedJobDoesNotRunWithAnotherValueOfAVariableThatItNames) {
+  c.run(alice(), a_job());
+  c.control(alice(), JobAction::kKill, {1});
+  JobControl requeue = archive_first_job();
+  const std::string script = "#!/bin/sh\ncat $SAMPLE.fq";
+  const std::vector<std::string> kept = {named_variables_entry(script, {}, {"SAMPLE=liver"})};
+  requeue.archived.at(0).deleted = DeletedPart::kEnvironment;
+  requeue.archived.at(0).spec.body = std::make_shared<const JobBody>(JobBody{script, {}, kept});
+  for (const char* const entry : {"OTHER=liver", "SAMPLE=brain"}) {
+    requeue.environment = {entry};
+    EXPECT_TRUE(dry_run(&requeue).effects.at(0).message.is(code::kRequeueVariableDeleted)) << entry;
+  }
+  requeue.variables = {"SAMPLE=lung"};
+  EXPECT_EQ(dry_run(&requeue).effects.at(0).effect, Effect::kRepeated);
+  requeue.variables.clear();
+  requeue.environment = {"SAMPLE=liver"};
   dry_run(&requeue);
   EXPECT_EQ(c.says(alice(), requeue), "ok: job 1 PENDING");
   EXPECT_EQ(c.job(1).spec.body->env.list(), requeue.environment);
