@@ -7,7 +7,7 @@
 
 #include "absl/numeric/int128.h"
 #include "absl/strings/str_cat.h"
-#include "controller/state/operations/site/charges.h"
+#include "controller/state/operations/site/ledger_keys.h"
 #include "model/types/gpu_series.h"
 
 namespace xce::state {

@@ -7,6 +7,7 @@
 #include "controller/state/compat/default_grace.h"
 #include "controller/state/operations/site/attempt_tallies.h"
 #include "controller/state/operations/site/footprints.h"
+#include "controller/state/operations/site/ledger_keys.h"
 #include "controller/state/tables/tables.h"
 #include "model/accounting/budget.h"
 #include "model/accounting/inheritance.h"
@@ -152,16 +153,6 @@ std::vector<std::string> policy_keys_of(const Tables& tables, const JobSpec& spe
   if (queue != tables.queues.end() && queue->second.limits_qos != spec.options->qos)
     keys.push_back("qos " + queue->second.limits_qos);
   return keys;
-}
-
-LedgerKey ledger_key_of(const Tables& tables, const JobSpec& spec) {
-  LedgerKey key{spec.account, spec.user, spec.queue};
-  // Without accounts, users can invent names. Those must not use up the lines of other users.
-  const auto& lines = tables.ledger.lines();
-  if (lines.size() >= kMaxLedgerLines / 2 && !key.account.empty() && lines.count(key) == 0 &&
-      tables.policies.account(key.account) == nullptr)
-    key.account = kLedgerOther;
-  return key;
 }
 
 void begin_ledger(ApplyContext& context) {

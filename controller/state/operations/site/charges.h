@@ -20,8 +20,6 @@ struct Tables;
 // The keys of the associations and QOS whose limits and budgets apply to the job. Some may not exist.
 std::vector<std::string> policy_keys_of(const Tables& tables, const JobSpec& spec);
 
-LedgerKey ledger_key_of(const Tables& tables, const JobSpec& spec);
-
 // Starts the ledger in the entry that raises the cluster's version, with the attempts that run.
 void begin_ledger(ApplyContext& context);
 // Makes the ledger fit the jobs again after parts of a snapshot were lost.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "controller/state/operations/site/charges.h"
+#include "controller/state/operations/site/ledger_keys.h"
 #include "model/configuration/pool_records.h"
 #include "model/configuration/pool_rules.h"
 
