@@ -142,7 +142,6 @@ func run(settings *config.Config, log *zap.Logger) int {
 	}
 
 	hub.Observe = func(event *model.Event) {
-		options.Samples.NoteEvent(event)
 		if event.Kind == "gap" || event.Job != nil && event.Job.Service != "" {
 			options.Services.Wake()
 		}

@@ -119,7 +119,6 @@ func (s *Server) registerCluster(api huma.API) {
 	over.Description = "Sampled once per minute by this API server."
 	huma.Register(api, over, s.listSamples)
 	s.registerControllers(api)
-	s.registerRecords(api)
 	s.registerPlan(api)
 	s.registerWhy(api)
 	huma.Register(api, shows(op("list-users", http.MethodGet, "/api/v1/users", "List job counts and CPU time per user", looks), listOf("users", "User")),

@@ -159,7 +159,7 @@ func TestEveryOperationAnswersAsItIsDescribed(t *testing.T) {
 		bare, _, _ := strings.Cut(path, "?")
 		s.conforms(d, s.do(d.method, bare+"?no_such_key=1", body))
 		if need := d.op.Metadata[accessKey].(access); need == anybody || d.op.OperationID == "metrics" || d.op.OperationID == "whoami" || d.op.OperationID == "list-samples" ||
-			d.op.OperationID == "list-host-changes" || d.op.OperationID == "parse-submission" || d.op.OperationID == "controller-metrics" {
+			d.op.OperationID == "parse-submission" || d.op.OperationID == "controller-metrics" {
 			continue
 		}
 		s = sampled(t)

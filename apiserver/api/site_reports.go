@@ -43,7 +43,10 @@ func (s *Server) registerSiteReports(api huma.API, reports *turns) {
 	serveReport[attemptsReportInput](s, api, reports, "failures", "Failures",
 		get("get-failures", "report/failures",
 			"Report the hours lost to hosts, restarts and preemption", "accounts"))
-	serveReport[hostHistoryInput](s, api, reports, "hosthistory", "HostHistory",
+	// A host's page must not wait for long reports.
+	histories := newTurns(maxReports, maxReports, scanPatience,
+		"too many histories of hosts are being read; try again")
+	serveReport[hostHistoryInput](s, api, histories, "hosthistory", "HostHistory",
 		get("get-host-history", "hosts/{name}/history",
 			"List the times in which a host was up, drained or down", "hosts"))
 }

@@ -38,7 +38,6 @@ func TestThePageKeepsARefusedScriptAndRunsItAtHome(t *testing.T) {
 	b.visit("?job=" + array + "_7")
 	b.shows("#job h2", "task 7 of array "+array)
 
-	// A drain that lies between two samples is recorded.
 	s.must("POST hosts/host1/drain?reason=fan", "POST hosts/host1/resume")
 	b.visit("?view=host&host=host1")
 	b.shows("#status-history-table", "drained: fan")

@@ -64,7 +64,6 @@ var trials = []trial{
 	{"POST arrays/{id}/{action}", labManagers, 202, "arrays/$array/kill", ""},
 
 	{"GET hosts/{name}", everybody, 200, "hosts/host1", ""},
-	{"GET hosts/{name}/changes", everybody, 200, "hosts/host1/changes", ""},
 	{"GET hosts/{name}/history", everybody, 200, "hosts/host1/history", ""},
 	{"GET report/utilization", everybody, 200, "report/utilization", ""},
 	{"GET report/efficiency", everybody, 200, "report/efficiency", ""},

@@ -3,7 +3,6 @@ package samples
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"strings"
 	"time"
 
@@ -23,14 +22,13 @@ type Ask func(ctx context.Context, operation string, request any) (json.RawMessa
 func (s *Store) Collect(ctx context.Context, ask Ask, primary func() string, log *zap.Logger) {
 	for due := time.Now(); ; {
 		s.lookAtElection(ctx, ask, primary())
-		s.readEvents()
 		if !time.Now().Before(due) {
 			pause := retryAfter
 			one, err := s.look(ctx, ask, time.Now())
 			if err == nil {
 				pause = fineStep
 				s.lookAtEstimates(ctx, ask, one.Time)
-				if err = errors.Join(s.Add(one), s.hosts.save()); err != nil {
+				if err = s.Add(one); err != nil {
 					log.Warn("cannot save cluster statistics to --data-dir; keeping them in memory only", zap.Error(err))
 				}
 			}
@@ -53,7 +51,9 @@ func (s *Store) look(ctx context.Context, ask Ask, now time.Time) (Sample, error
 	var cluster clusterStatus
 	var workers struct {
 		Hosts []struct {
-			hostStatus
+			State    string
+			Drained  bool
+			Fault    string
 			CPUs     float64
 			UsedCPUs float64 `json:"used_cpus"`
 			Gres     map[string]float64
@@ -78,12 +78,7 @@ func (s *Store) look(ctx context.Context, ask Ask, now time.Time) (Sample, error
 	}
 	one := Sample{Time: now.UTC(), Seconds: int(now.Sub(before).Seconds() + 0.5), Running: float64(cluster.Running), Waiting: float64(cluster.Waiting), Failed: failed.Total, Elections: []Election{}}
 	s.noteElection(cluster)
-	statuses := make([]hostStatus, 0, len(workers.Hosts))
 	for _, host := range workers.Hosts {
-		if host.isChangingPower() {
-			continue
-		}
-		statuses = append(statuses, host.hostStatus)
 		if host.State != "UP" && host.State != "DRAINED" {
 			continue
 		}
@@ -96,7 +91,6 @@ func (s *Store) look(ctx context.Context, ask Ask, now time.Time) (Sample, error
 		one.GPUs += gpus(host.Gres)
 		one.UsedGPUs += gpus(host.UsedGres)
 	}
-	s.hosts.observe(statuses, one.Time)
 	if cluster.Running > 0 {
 		var err error
 		if one.Users, one.Accounts, err = lookAtShares(ctx, ask); err != nil {

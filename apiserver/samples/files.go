@@ -39,19 +39,6 @@ func hasSamples(text []byte) bool {
 	return isCutShort(text, `{"time":"`)
 }
 
-func hasHostChanges(text []byte) bool {
-	var hosts map[string][]HostChange
-	if json.Unmarshal(text, &hosts) != nil {
-		return isCutShort(text, `{"`)
-	}
-	for _, changes := range hosts {
-		if len(changes) == 0 || changes[0].Time.IsZero() {
-			return false
-		}
-	}
-	return true
-}
-
 // replaceFile gives the path a new file, so that nobody who could open the old one can read the text.
 func replaceFile(path string, text []byte) error {
 	temporary := path + ".new"

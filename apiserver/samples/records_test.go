@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"xce.example/apiserver/model"
 )
 
 func TestSharesAddUpAllocationsOverPagesAndSkipSteps(t *testing.T) {
@@ -56,51 +54,4 @@ func TestAShortRecordKeepsEverySampleInALongRange(t *testing.T) {
 		require.NoError(t, s.Add(minute(i)))
 	}
 	require.Len(t, s.Since(noon.Add(-24*time.Hour), minute(10).Time, 300), 10)
-}
-
-func TestAnEventRecordsAChangeBetweenSamplesUnlessTheSampleIsNewer(t *testing.T) {
-	s := &Store{}
-	s.hosts.observe([]hostStatus{{Name: "n1", Index: 5, HostChange: HostChange{State: "UP"}}}, noon)
-	for i, state := range []string{"UNREACHABLE", "UP", "DRAINED", "UP"} {
-		text := fmt.Sprintf(`{"host": {"name": "n1", "state": %q, "modify_index": %d}}`, state, 4+i)
-		s.NoteEvent(&model.Event{Kind: "host", JSON: json.RawMessage(text)})
-	}
-	s.readEvents()
-	changes := s.HostChanges("n1")
-	require.Len(t, changes, 2)
-	require.Equal(t, "DRAINED UP", changes[0].State+" "+changes[1].State)
-}
-
-func TestHostChangesAreBoundedAndSurviveARestart(t *testing.T) {
-	folder := t.TempDir()
-	s, err := Open(folder, anyFolder)
-	require.NoError(t, err)
-	healthy := hostStatus{Name: "healthy", HostChange: HostChange{State: "UP"}}
-	drained := func(i int) HostChange { return HostChange{State: "DRAINED", Drained: true, DrainReason: fmt.Sprint(i)} }
-	for i := range 2 * (changesKept + 5) {
-		s.hosts.observe([]hostStatus{healthy, {Name: "flaky", HostChange: drained(i / 2)}}, minute(i).Time)
-	}
-	require.NoError(t, s.hosts.save())
-	s, err = Open(folder, anyFolder)
-	require.NoError(t, err)
-	require.Empty(t, s.HostChanges("healthy"))
-	changes := s.HostChanges("flaky")
-	require.Len(t, changes, changesKept)
-	require.Equal(t, HostChange{minute(10).Time, "DRAINED", true, "5", ""}, changes[0])
-	s.hosts.observe([]hostStatus{healthy}, noon)
-	require.Empty(t, s.HostChanges("flaky"), "a removed host is forgotten")
-}
-
-func TestAStartingOrStoppingHostHasNoOutage(t *testing.T) {
-	s := &Store{}
-	_, err := s.look(context.Background(), func(context.Context, string, any) (json.RawMessage, error) {
-		return json.RawMessage(`{"hosts": [
-			{"name": "new", "state": "GONE", "instance_of_pool": {"phase": "starting"}},
-			{"name": "old", "state": "GONE", "instance_of_pool": {"phase": "stopping"}},
-			{"name": "lost", "state": "GONE", "instance_of_pool": {"phase": "running"}}]}`), nil
-	}, noon)
-	require.NoError(t, err)
-	require.Empty(t, s.HostChanges("new"))
-	require.Empty(t, s.HostChanges("old"))
-	require.Len(t, s.HostChanges("lost"), 1)
 }

@@ -51,8 +51,6 @@ type Store struct {
 	path    string    // "": in memory alone
 
 	estimates map[uint64][]Estimate // by job
-	hosts     hostLog
-	events    hostEvents
 	elections electionLog
 }
 
@@ -62,9 +60,6 @@ func Open(folder string, prepare func(folder string) error) (*Store, error) {
 	s := &Store{}
 	if folder == "" {
 		return s, nil
-	}
-	if err := s.hosts.open(filepath.Join(folder, "hosts.json")); err != nil {
-		return nil, err
 	}
 	s.path = filepath.Join(folder, "samples.jsonl")
 	text, err := readOwn(s.path, hasSamples)

@@ -93,11 +93,11 @@ const numaNode = (device) => (device.numa_node < 0 ? "" : String(device.numa_nod
 /** @param {string} name */
 export async function refreshHost(name) {
   const host = encodeURIComponent(name);
-  const [one, running, failed, { changes }] = await Promise.all([
+  const [one, running, failed, history] = await Promise.all([
     get(`hosts/${host}`, true),
     get(`jobs?host=${host}&state=${LIVE.join()}&limit=1000`),
     get(`jobs?host=${host}&state=${FAILED.join()}&order=desc&limit=20`),
-    get(`hosts/${host}/changes`),
+    get(`hosts/${host}/history`).catch((error) => ({ periods: [], error: error.message })),
   ]);
   if (new URLSearchParams(location.search).get("host") !== name) return;
   /** @type {Resource[]} */
@@ -155,13 +155,13 @@ export async function refreshHost(name) {
     table(
       "Status history",
       ["Since", "Status"],
-      statusHistory(one, changes, Date.now())
+      statusHistory(one, history.periods, Date.now())
         .toReversed()
         .map(({ from, text }) => [
           dateTime(new Date(from).toISOString()),
           text || "back in service",
         ]),
-      "No outages or drains have been recorded.",
+      history.error ?? "No outages or drains have been recorded.",
     ),
     table(
       "Network cards",

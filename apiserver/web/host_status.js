@@ -1,6 +1,6 @@
 // A host's status, from the state and the texts that the server gives. Pure.
 
-/** @typedef {import("./parts.js").Resource} Resource A host, or one of its recorded changes. */
+/** @typedef {import("./parts.js").Resource} Resource A host, or a period of its history. */
 
 /** A host in these phases is GONE, but has no outage. @param {Resource} host */
 export const powerOf = (host) =>
@@ -44,20 +44,29 @@ export function wrongWith(host) {
   return [statesOf(host) !== "up" && statesOf(host), reasonsOf(host)].filter(Boolean).join(": ");
 }
 
+/** As `wrongWith`, for a period of a host's history. @param {Resource} period @returns {string} */
+function wrongIn({ condition, drained, reason }) {
+  if (["up", "starting", "stopping"].includes(condition)) return "";
+  const states = new Set([condition === "down" ? "unreachable" : condition, drained && "drained"]);
+  return [[...states].filter(Boolean).join(", "), reason].filter(Boolean).join(": ");
+}
+
 /**
- * The recorded changes of a host, oldest first, and its present status if that is not recorded yet.
- * The text is "" while nothing is wrong.
- * @param {Resource} host @param {Resource[]} changes @param {number} now
+ * The changes of a host's status, oldest first, up to its present one. The text is "" while nothing
+ * is wrong.
+ * @param {Resource} host @param {Resource[]} periods Of its history. @param {number} now
  */
-export function statusHistory(host, changes, now) {
-  const states = changes.map((one) => ({ from: Date.parse(one.time), text: wrongWith(one) })),
-    // Changes record neither of these, and a faulty GPU leaves its host in service.
-    text = wrongWith({ ...host, hardware: null, reboot: null });
-  if (text !== (states.at(-1)?.text ?? "")) {
+export function statusHistory(host, periods, now) {
+  const states = periods.map((one) => ({ from: Date.parse(one.start_time), text: wrongIn(one) })),
+    last = states.at(-1),
+    text = wrongWith({ ...host, hardware: null }); // a faulty GPU leaves its host in service
+  if (text && last?.text && (periods.at(-1)?.condition === "down") === isAway(host)) {
+    last.text = text; // which says more, such as that the host is gone
+  } else {
     const since = text && (isAway(host) ? host.unreachable_time : host.drained_time);
-    states.push({ from: Math.max(Date.parse(since) || now, states.at(-1)?.from ?? 0), text });
+    states.push({ from: Math.max(Date.parse(since) || now, last?.from ?? 0), text });
   }
-  return states;
+  return states.filter((state, i) => state.text !== (states[i - 1]?.text ?? ""));
 }
 
 /**

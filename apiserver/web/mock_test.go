@@ -282,8 +282,8 @@ func (m *mock) read(path string, q map[string][]string) any {
 	case parts[0] == "arrays":
 		id, _ := strconv.Atoi(parts[1])
 		return m.array(id)
-	case parts[0] == "hosts" && strings.HasSuffix(path, "/changes"):
-		return map[string]any{"changes": []any{}}
+	case parts[0] == "hosts" && strings.HasSuffix(path, "/history"):
+		return map[string]any{"periods": []any{}}
 	case path == "reservations":
 		return map[string]any{"reservations": []any{}}
 	case path == "plan":

@@ -127,7 +127,9 @@ func TestADeadHostHasOneStatus(t *testing.T) {
 	cluster := newMock(6, 0)
 	host := cluster.hosts[5]
 	host["state"], host["joined_time"], host["unreachable_time"] = "GONE", cluster.now.Add(-time.Hour), cluster.now
-	cluster.more = object{"hosts/node06": host, "hosts/node06/changes": object{"changes": []any{}}}
+	cluster.more = object{"hosts/node06": host, "hosts/node06/history": object{"periods": []any{
+		object{"start_time": cluster.now.Add(-time.Hour), "condition": "up"},
+		object{"start_time": cluster.now, "condition": "down"}}}}
 	p := browse(t, cluster, "?view=host&host=node06", 1280, 900)
 	p.shows("#job", "No contact since")
 	require.Equal(t, "gone", p.text("#job h2 .state"))
@@ -166,7 +168,7 @@ func TestAHostPageShowsItsDevicesAndTheirFaults(t *testing.T) {
 	host := cluster.hosts[1]
 	host["hardware"] = object{"gpus": []any{gpu(1, ""), gpu(2, "<b>Xid 79</b>"), gpu(4, "")},
 		"network_cards": []any{object{"name": "mlx5_0", "kind": "infiniband", "numa_node": -1}}}
-	cluster.more = object{"hosts/node02": host, "hosts/node02/changes": object{"changes": []any{}}}
+	cluster.more = object{"hosts/node02": host}
 	p := browse(t, cluster, "?view=host&host=node02", 1280, 900)
 	p.shows("#gpus-table", "GPU-card")
 	require.Equal(t, "train 525 | out of service | free", p.text("#gpus-table td:nth-child(2)"))
@@ -178,9 +180,10 @@ func TestAHostWithAllGPUsTakenLooksFullAndHasAPage(t *testing.T) {
 	cluster, _ := withTraining("RUNNING")
 	host := cluster.hosts[1]
 	host["used_cpus"], host["used_gres"] = 1, object{"gpu": 4}
-	cluster.more = object{"hosts/node02": host, "hosts/node02/changes": object{"changes": []any{
-		object{"time": cluster.now.Add(-time.Hour), "state": "DRAINED", "drained": true, "drain_reason": "<i>fan</i>"},
-		object{"time": cluster.now, "state": "UP"}}}}
+	cluster.more = object{"hosts/node02": host, "hosts/node02/history": object{"periods": []any{
+		object{"start_time": cluster.now.Add(-2 * time.Hour), "condition": "up"},
+		object{"start_time": cluster.now.Add(-time.Hour), "condition": "drained", "drained": true, "reason": "<i>fan</i>"},
+		object{"start_time": cluster.now, "condition": "up"}}}}
 	p := browse(t, cluster, "", 1280, 900)
 	p.shows("#hosts", "4/4 GPUs")
 	const tile = "#hosts a[href$=node02]"

@@ -52,7 +52,8 @@ func TestAStartingOrStoppingHostIsNotAnOutage(t *testing.T) {
 		cluster.hosts[i]["instance_of_pool"] = object{"phase": phase, "pool": "gpu", "reason": "idle"}
 	}
 	cluster.more = object{"hosts/node02": cluster.hosts[1],
-		"hosts/node02/changes": object{"changes": []any{}}}
+		"hosts/node02/history": object{"periods": []any{
+			object{"start_time": cluster.now, "condition": "starting"}}}}
 	p := browse(t, cluster, "", 1280, 900)
 	p.shows("#hosts", "stopping")
 	require.Equal(t, "starting | stopping", p.text("#hosts .changing small"))

@@ -168,11 +168,11 @@ export function reservationsByHost(reservations, span) {
 
 /**
  * The times in which a host was out of service.
- * @param {Resource} host @param {Resource[]} changes Its recorded changes, oldest first.
+ * @param {Resource} host @param {Resource[]} history Its recorded periods, oldest first.
  * @param {Span} span @returns {Period[]}
  */
-export function outagesOf(host, changes, span) {
-  const states = statusHistory(host, changes, span.now);
+export function outagesOf(host, history, span) {
+  const states = statusHistory(host, history, span.now);
   return states
     .map((state, i) => ({
       kind: "outage",

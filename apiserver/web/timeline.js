@@ -6,7 +6,7 @@ import { racksOf } from "./racks.js";
 import { removeButton } from "./reservations.js";
 import { hidesJobs } from "./rights.js";
 import { outagesOf, privateJobsOf } from "./schedule.js";
-import { changesOf, keepRunning, RANGE_HOURS, readHosts, readSchedule } from "./timeline_data.js";
+import { historyOf, keepRunning, RANGE_HOURS, readHosts, readSchedule } from "./timeline_data.js";
 import "./track.js";
 import { count } from "./words.js";
 
@@ -111,7 +111,7 @@ function trackOf(schedule, host) {
     const periods = host
       ? [
           ...(hidesJobs() ? privateJobsOf(host, jobs, span) : []),
-          ...outagesOf(host, changesOf(name) ?? [], span),
+          ...outagesOf(host, historyOf(name) ?? [], span),
           ...schedule.reservationsOf(name),
           ...jobs,
         ]

@@ -13,7 +13,7 @@ import { count, LIVE, WAITING } from "./words.js";
 /** How far each range looks back, in hours. It looks ahead half as far. @type {Record<string, number>} */
 export const RANGE_HOURS = { hour: 1, "6 hours": 6, day: 24, week: 168 };
 const KEPT_MS = 15000,
-  CHANGES_KEPT_MS = 60000, // the server looks at the hosts once per minute
+  HISTORY_KEPT_MS = 60000,
   HOSTS_AT_ONCE = 4;
 const FIELDS = (
   "id name user state explanation hosts attempts array_id array_index indices " +
@@ -66,27 +66,28 @@ export const readSchedule = keptFor(KEPT_MS, async (/** @type {string} */ range)
 
 /** @typedef {Awaited<ReturnType<typeof readSchedule>>} Schedule */
 
-/** @type {Map<string, { time: number, changes: Resource[] }>} */
+/** @type {Map<string, { time: number, periods: Resource[] }>} */
 const recorded = new Map();
 /** @type {(() => Promise<void>)[]} */
 let unread = [];
 let reading = 0;
 
-/** The recorded changes of a host, or undefined until `readHosts` has them. @param {string} host */
-export const changesOf = (host) => recorded.get(host)?.changes;
+/** The recorded periods of a host, or undefined until `readHosts` has them. @param {string} host */
+export const historyOf = (host) => recorded.get(host)?.periods;
 
-/** Returns whether it has read any. @param {string} host */
-async function readChanges(host) {
-  if (Date.now() - (recorded.get(host)?.time ?? 0) <= CHANGES_KEPT_MS) return false;
-  const entry = { time: Date.now(), changes: changesOf(host) ?? [] };
+/** Returns whether it has read an outage. @param {string} host */
+async function readHistory(host) {
+  if (Date.now() - (recorded.get(host)?.time ?? 0) <= HISTORY_KEPT_MS) return false;
+  const entry = { time: Date.now(), periods: historyOf(host) ?? [] },
+    since = `${RANGE_HOURS.week / 24 + 1}d`;
   recorded.set(host, entry);
   try {
-    entry.changes = (await get(`hosts/${encodeURIComponent(host)}/changes`)).changes;
+    entry.periods = (await get(`hosts/${encodeURIComponent(host)}/history?since=${since}`)).periods;
   } catch (error) {
     entry.time = 0;
     throw error;
   }
-  return entry.changes.length > 0;
+  return entry.periods.some((period) => period.condition !== "up");
 }
 
 /** Replaces a host's running jobs. @param {Schedule} schedule @param {string} host @param {Period[]} periods */
@@ -127,14 +128,14 @@ async function readJobs(schedule, host) {
 }
 
 /**
- * Reads the changes and the missing jobs of the hosts in view, instead of those that an earlier
+ * Reads the history and the missing jobs of the hosts in view, instead of those that an earlier
  * call has left unread.
  * @param {Schedule} schedule @param {string[]} hosts
  * @param {(host: string, changed: boolean, error?: Error) => void} done
  */
 export function readHosts(schedule, hosts, done) {
   unread = hosts.map((host) => async () => {
-    const reads = await Promise.allSettled([readChanges(host), readJobs(schedule, host)]),
+    const reads = await Promise.allSettled([readHistory(host), readJobs(schedule, host)]),
       failed = reads.find((read) => read.status === "rejected");
     if (failed) unread = [];
     const changed = reads.some((read) => read.status === "rejected" || read.value);

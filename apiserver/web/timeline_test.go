@@ -50,8 +50,9 @@ func TestTheTimelineShowsJobsReservationsOutagesAndEstimates(t *testing.T) {
 			object{"name": "<i>exam</i>", "hosts": []string{"node01"}, "start_time": in(-690), "end_time": in(-680), "repeat": "hourly"},
 			object{"name": "upgrade", "hosts": []string{}, "all_hosts": true, "maintenance": true, "start_time": in(120), "end_time": in(150), "repeat": "none"},
 			object{"name": "over", "hosts": []string{"node01"}, "start_time": in(-900), "end_time": in(-800), "repeat": "none"}}},
-		"hosts/node06/changes": object{"changes": []any{
-			object{"time": in(-300), "state": "DRAINED", "drained": true, "drain_reason": "fan"}, object{"time": in(-240), "state": "UP"}}},
+		"hosts/node06/history": object{"periods": []any{
+			object{"start_time": in(-300), "condition": "drained", "drained": true, "reason": "fan"},
+			object{"start_time": in(-240), "condition": "up"}}},
 	}
 	p := browse(t, cluster, "?view=timeline", 1400, 900)
 	p.shows("#tracks", "node06")
@@ -126,8 +127,8 @@ func TestTheTimelineOfAHugeClusterIsBoundedAndSaysWhatItOmits(t *testing.T) {
 	p.script("document.getElementById('tracks').scrollTop = 1e6")
 	p.shows("#tracks", "node10000")
 	require.Equal(t, "true", p.script("document.querySelectorAll('#job *').length < 300"))
-	require.Eventually(t, func() bool { return cluster.reads("node10000/changes") > 0 }, time.Minute, 50*time.Millisecond)
-	require.LessOrEqual(t, cluster.reads("/changes"), 64*cluster.reads("reservations"), "only for the two screens")
+	require.Eventually(t, func() bool { return cluster.reads("node10000/history") > 0 }, time.Minute, 50*time.Millisecond)
+	require.LessOrEqual(t, cluster.reads("/history?since=8d"), 64*cluster.reads("reservations"), "only for the two screens")
 	require.LessOrEqual(t, cluster.reads("host="), 64*cluster.reads("reservations"), "likewise")
 	require.LessOrEqual(t, cluster.reads("fields=")-cluster.reads("host="), 4*cluster.reads("reservations"))
 	require.LessOrEqual(t, cluster.reads("hosts?"), 1+cluster.reads("reservations"), "each page costs as much as all hosts")

@@ -23,6 +23,7 @@ DIFFERENCES = [
     Difference("^xce import --help", "^--scheduler-config", "`xce import --scheduler-config`"),
     Difference("^xcecd --help", "^--max-launch-failures", "`--max-launch-failures` is gone"),
     Difference("^xce requeue --help", "^--resubmit", "`xce requeue --resubmit` is gone"),
+    Difference("openapi.json", r"^GET /hosts/\{name\}/changes", "`GET /hosts/{name}/changes`"),
     Difference("^xce cluster compatibility", "", "`xce cluster compatibility` are gone"),
     Difference("^xce_controller --help", "^--initial-(base|compat)", "`--initial-base-release`"),
     Difference("", r"\.(compatibility|base_release)\b", "no `base_release` and `compatibility`"),
