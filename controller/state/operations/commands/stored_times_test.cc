@@ -28,6 +28,7 @@ constexpr char kMoved[] =
     "Instance.idleMs Instance.requestedMs Instance.startedMs "
     "Job.eligibleMs Job.endMs Job.placedMs Job.startMs Job.submitMs "
     "PoolStatus.countedMs PoolStatus.retryMs SavedLedgerHead.clockOffsetMs SavedTotals.nowMs "
+    "ServiceRecord.dueMs ServiceRecord.retryMs ServiceReplica.busyMs ServiceReplica.sinceMs "
     // These have rules of their own.
     "ApiToken.revokedMs JobOptions.beginMs PoolStatus.exhaustedMs SavedTotals.restoredMs ";
 
@@ -36,7 +37,9 @@ constexpr char kKept[] =
     "ApiToken.expiresMs ApiToken.issuedMs JobOptions.deadlineMs LedgerCorrection.sinceMs "
     "LedgerCorrection.untilMs Reservation.endMs Reservation.startMs "
     // Records of the past, like the times of finished jobs.
-    "LedgerCorrection.madeMs SavedLedgerHead.beganMs "
+    "LedgerCorrection.madeMs SavedLedgerHead.beganMs HostPeriod.endMs HostPeriod.startMs "
+    "SavedBooksHead.periodsDeletedUntilMs SavedTotals.lastBackupMs "
+    "ServiceRecord.createdMs ServiceRecord.updatedMs "
     // Counted in the time that the cluster has been in service.
     "SavedOrphan.removedMs SavedSession.usedMs SavedTotals.servedMs "
     // Filled in only in answers.
