@@ -193,6 +193,18 @@ TEST_P(BackfillModesTest, JobsThatLeaveALimitFreeAtThePromisedTimeBackfill) {
   EXPECT_TRUE(starts_after(before, first));
 }
 
+TEST_F(PromisesTest, AnExclusiveJobHasAPromiseIfItsLimitCoversAHostByThen) {
+  s.host("n1", 4);
+  account("a", [](Association& a) { a.quota.max_cpus = 4; });
+  const JobId before = run({1, kHour, "default", "a"});
+  const JobId first = submit({1, kHour, "default", "a"}).id;
+  s.jobs[first].spec.exclusive = true;
+  const JobId later = submit({1, kDay}).id;
+  settle();
+  EXPECT_FALSE(runs(later));
+  EXPECT_TRUE(starts_after(before, first));
+}
+
 TEST_F(PromisesTest, PreemptorsTogetherLeaveAPromisedLimitFree) {
   s.host("n1", 8);
   for (const char* const name : {"n2", "n3"}) {

@@ -217,7 +217,11 @@ class Pass::Turns {
     if (room.rule != Refusal::kRoomIsMade) {
       if (!room) follows = schedule_.claim_with_later_hosts(job);
       const bool has_limits = follows;
-      follows = schedule_.promise(job, where) || follows;
+      if (is_covered_nowhere(job, where)) {
+        schedule_.promise_beyond_limit(job);
+      } else {
+        follows = schedule_.promise(job, where) || follows;
+      }
       if (!has_limits) schedule_.claim_limits(job);
     }
     if (follows && (!room || ++claims_of_[job.key] < options_.max_claims)) walk_.follow();
@@ -237,6 +241,18 @@ class Pass::Turns {
     if (where.allowance() == nullptr) return false;
     schedule_.work() += view_.hosts().hosts().size();
     return !limit_if_idle(view_, *job.key, where);
+  }
+
+  // What a job counts can depend on its hosts, so a limit may hold it after check_limits().
+  bool is_covered_nowhere(const Candidate& job, const Where& where) {
+    const ClassKey& key = *job.key;
+    if (!is_near_front() || !where.is_filtered() || !may_exceed_limits_on_hosts(view_, key)) {
+      return false;
+    }
+    IdleCluster idle;
+    idle.has_reservations = false;
+    return fit_on(idle, view_, key, where, &schedule_.work()).hosts.hosts.empty() &&
+           limit_if_idle(view_, key, view_.where(key)).passes_with_time();
   }
 
   Outcome waits_for_limit(const JobClass& cls, const Candidate& job, const Refusal& refusal) {
