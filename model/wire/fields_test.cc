@@ -89,7 +89,7 @@ TEST(Fields, OfEachStructAreListed) {
 
 TEST(Fields, OfEachWriteAreListed) {
   expect_listed<xce::Join, Join>({"unknown", "host"});  // reserved; too deep: see below
-  expect_listed<xce::JobControl, JobCtrl>({"modify"});  // with a mask only
+  expect_listed<xce::JobControl, JobCtrl>({"modify", "archived"});  // with a mask only; see below
   expect_listed<xce::QueueControl, QueueCtrl>();
   expect_listed<xce::HostControl, HostCtrl>();
   expect_listed<xce::ReservationControl, ReservationCtrl>();
@@ -110,6 +110,17 @@ TEST(Fields, OfEachWriteAreListed) {
   expect_listed<xce::Notify, Notify>();
   expect_listed<xce::EstimateList, Estimates>();
   expect_listed<xce::MemberControl, MemberCtrl>();
+}
+
+TEST(Fields, OfARequeuesArchivedJobsSurviveWithTheirBodies) {
+  capnp::MallocMessageBuilder given, copied;
+  auto job = given.initRoot<JobCtrl>().initArchived(1)[0];
+  job.setId(7);
+  job.initSpec().initArgs(1).set(0, "true");
+  write_control(read_control(given.getRoot<JobCtrl>().asReader()), copied.initRoot<JobCtrl>());
+  const xce::Job copy = read_control(copied.getRoot<JobCtrl>().asReader()).archived.at(0);
+  EXPECT_EQ(copy.id, 7U);
+  EXPECT_EQ(copy.spec.body->args, std::vector<std::string>{"true"});
 }
 
 TEST(Fields, OfAHostsDevicesSurviveAtEveryDepth) {

@@ -95,6 +95,8 @@ TEST(Redaction, OnlyTheseTextsArePublic) {
       "JobOptions.refusedHosts",
       "JobOptions.reservation",
       "JobOptions.resourceLimits",
+      "JobOptions.service",
+      "JobOptions.tags",
       "JobOptions.wantedHosts",
       "JobPart.features",
       "JobPart.name",

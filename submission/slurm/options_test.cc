@@ -64,9 +64,9 @@ constexpr char kPyxis[] =
     "container-mount-home no-container-mount-home container-remap-root no-container-remap-root "
     "container-entrypoint no-container-entrypoint container-entrypoint-log container-writable "
     "container-readonly container-env";
-// What later releases add, up to 25.11, and spellings that the manuals leave out.
+// What later releases add, up to 26.11, and spellings that the manuals leave out.
 constexpr char kNewer[] =
-    " cluster consolidate-segments container-id extra ntasks-per-tres oom-kill-step resources "
+    " cluster consolidate-segments container-id extra kv ntasks-per-tres oom-kill-step resources "
     "resv-ports segment spread-segments tasks-per-node tres-bind tres-per-task";
 constexpr char kNewerSrun[] =
     " alloc-nodelist cpu_bind debugger-test external-launcher interactive treewidth "

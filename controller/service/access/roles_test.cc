@@ -228,6 +228,7 @@ std::vector<RoleCase> role_cases() {
     add(OpCode::kJobCtrl, control_of(kInLab, action), "coa");
     add(OpCode::kJobCtrl, control_of(kElsewhere, action), "oa");
   }
+  add(OpCode::kJobPreview, control_of(kInLab, JobAction::kKill), "ucoa");  // it lists refusals
   add(OpCode::kJobCtrl, control_of(kInLab, JobAction::kCheckpoint), "a");
   add(OpCode::kJobCtrl, modify_of(JobChange::time_limit_s), "coa");
   for (const JobChange change : {JobChange::priority, JobChange::admin_comment, JobChange::account})
