@@ -65,7 +65,7 @@ void Promises::settle() {
     const Waiting& next = waiting_.front();
     if (view_.find(next.job.id)->place != Place::kReady) continue;  // it started in another queue
     if (next.is_limited) {
-      settle_limited(next);
+      settle_limited(next, take_earlier_promise(&view_, next.job));
     } else {
       settle_one(next);
     }
@@ -75,22 +75,22 @@ void Promises::settle() {
 
 void Promises::settle_one(const Waiting& waiting) {
   const Candidate& job = waiting.job;
-  take_earlier_promise(&view_, job);
+  const int64_t earlier_ms = take_earlier_promise(&view_, job);
   if (work_ > most_work_ ||
       (has_searched_ && open_hosts_.are_too_few(*job.key, waiting.where, &work_)) ||
       !has_licenses_to_spare(job)) {
     return;
   }
   work_ += work_of_search(view_, *job.key);
-  make(waiting, open_to(job, waiting.where));
+  make(waiting, open_to(job, waiting.where), earlier_ms);
 }
 
 // Only the searches that fail count, because the number of promises has a bound of its own.
 bool Promises::plan(const Candidate& job, const Where& where) {
   settle();
-  take_earlier_promise(&view_, job);
+  const int64_t earlier_ms = take_earlier_promise(&view_, job);
   if (work_ > most_work_) return false;
-  make({job, where}, where);
+  make({job, where}, where, earlier_ms);
   const Claim* last = nullptr;
   for (const Claim* const claim : schedule_.claims().of(job.id)) {
     if (!claim->is_firm() && claim->queue == job.key->queue) last = claim;
@@ -116,9 +116,8 @@ int64_t Promises::hosts_free_ms(const Waiting& waiting) {
   return free_ms == kNever || free_ms <= view_.now_ms() ? 0 : free_ms;
 }
 
-void Promises::settle_limited(const Waiting& limited) {
+void Promises::settle_limited(const Waiting& limited, int64_t earlier_ms) {
   Candidate job = limited.job;
-  const int64_t earlier_ms = take_earlier_promise(&view_, job);
   if (has_searched_ && open_hosts_.are_too_few(*job.key, limited.where, &work_of_limited_)) return;
   const int64_t promised_ms = std::max(earlier_ms, hosts_free_ms(limited));
   if (promised_ms == 0) return;
@@ -168,10 +167,14 @@ Where Promises::open_to(const Candidate& job, const Where& where) {
       [closed = std::move(closed)](const HostSlot& host) { return closed.count(host.rack) == 0; });
 }
 
-void Promises::make(const Waiting& waiting, const Where& among) {
+void Promises::make(const Waiting& waiting, const Where& among, int64_t earlier_ms) {
   const Candidate& job = waiting.job;
   has_searched_ = true;
   const LaterRoom::Answer answer = schedule_.later_room().propose(job, among);
+  // Only the hosts show what an exclusive job counts against its limits.
+  if (answer.refusal.rule == Refusal::kLimit && job.not_before_ms == 0) {
+    return settle_limited({job, view_.where(*job.key), /*is_limited=*/true}, earlier_ms);
+  }
   if (answer.refusal.rule == Refusal::kLimit ||
       misses_reservation(view_, *job.key, answer.way.hosts)) {
     return;

@@ -72,10 +72,11 @@ class Promises {
   };
 
   void settle_one(const Waiting& waiting);
-  void settle_limited(const Waiting& waiting);
+  // `earlier_ms` is the time of the job's promise in the last pass, or 0.
+  void settle_limited(const Waiting& waiting, int64_t earlier_ms);
   int64_t hosts_free_ms(const Waiting& waiting);
   Where open_to(const Candidate& job, const Where& where);
-  void make(const Waiting& waiting, const Where& among);
+  void make(const Waiting& waiting, const Where& among, int64_t earlier_ms);
   void record(const Waiting& waiting, const Proposal& way);
   bool has_licenses_to_spare(const Candidate& job) const;
   void keep_licenses(const Waiting& waiting);

@@ -80,6 +80,16 @@ size_t RoomMaker::offers_left() const {
 std::optional<Proposal> RoomMaker::confirm(const Candidate& job, const Where& where,
                                              Proposal way) {
   way.start_ms = std::max(way.start_ms, vacated_ms(view_.rules(), way));
+  if (std::optional<Proposal> confirmed = with_cards(job, where, way)) return confirmed;
+  // The victims of a later preemptor may leave these hosts after the job's own.
+  const int64_t due_ms = std::max(now_ms_, job.room_due_ms);
+  if (job.room_due_ms == 0 || due_ms >= way.start_ms) return std::nullopt;
+  way.start_ms = due_ms;
+  return with_cards(job, where, std::move(way));
+}
+
+std::optional<Proposal> RoomMaker::with_cards(const Candidate& job, const Where& where,
+                                              Proposal way) {
   // The cards may not have been chosen yet, or may no longer do.
   const ClassKey& key = *job.key;
   const int64_t until_ms = later(way.start_ms, view_.duration_ms(key));

@@ -55,6 +55,8 @@ class RoomMaker {
   // Whether the schedule lets the job start in this way.
   bool holds(const Candidate& job, const Where& where, const Proposal& way,
              Purpose purpose = Purpose::kPreemption);
+  // The way with cards for which it holds, if there are any.
+  std::optional<Proposal> with_cards(const Candidate& job, const Where& where, Proposal way);
   // The way's hosts, each with cards of its own that the limits cover. Empty if there are none.
   Selection with_cards_per_host(const Candidate& job, const Where& where, const Proposal& way) const;
   Failures& failures_of(const Candidate& job);
