@@ -55,7 +55,7 @@ class AuditFiles {
 
   bool is_full(const Series& series, size_t more_bytes) const;
   void rotate();
-  uint64_t delete_oldest_file();  // returns its size; 0: there is none
+  uint64_t delete_oldest_file();     // returns its size; 0: there is none
   std::string largest_user() const;  // in the newest file
   absl::Status keep_lines_of_others(int fd);
 

@@ -194,8 +194,7 @@ FilterVerdict judge_request(Request* request, const RunFilter& run) {
     FilterVerdict verdict;
     if (Op copy = changed; !modifies) verdict = judge_job(*request, job.id, run, &copy);
     if (!is_final(verdict) && state::renews_retry_limit(control) &&
-        state::is_selected(control, job) &&
-        changed.recovery->retry_memory_limit_mb != 0) {
+        state::is_selected(control, job) && changed.recovery->retry_memory_limit_mb != 0) {
       state::set_retry_memory_limit(0, &changed);
       verdict = judge_retries(*request, modifies ? 0 : job.id, run, &changed);
       const uint64_t accepted_mb = changed.recovery->retry_memory_limit_mb;

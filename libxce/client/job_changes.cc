@@ -149,7 +149,8 @@ int plan_requeue(xcecli_ctx_t ctx, const JobsChange& change, ChangePlan* plan, b
                                return found;
                              });
   for (int previews = 0; previews < kMaxPreviews; ++previews) {
-    const absl::StatusOr<requeue::Unit> unit = finder.find(change.ids.empty() && change.arrays.empty());
+    const absl::StatusOr<requeue::Unit> unit =
+        finder.find(change.ids.empty() && change.arrays.empty());
     if (!unit.ok()) return rc;
     plan->control.ids = unit->selected;
     plan->control.downstream = unit->downstream;

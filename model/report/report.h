@@ -29,7 +29,7 @@ struct Query {
   Period period;
   bool by_account = true, by_user = true, by_queue = false;
   std::vector<std::string> accounts, users, queues;  // empty: all
-  std::vector<std::string> tags;  // that a job must all have
+  std::vector<std::string> tags;                     // that a job must all have
 };
 
 // Errors are InvalidArgument, with a code.

@@ -150,8 +150,8 @@ TEST_F(HostCredentialTest, NoOtherChainProvesAnIdentity) {
       accepted,
       ::testing::UnorderedElementsAre(
           "worker ann/7/8: user ann by worker 1", "controller ann/7/8: user ann by controller 1",
-          "apiserver ann/7/8: user ann by apiserver 1",
-          "scheduler n1/key ann/7/8: worker n1", "scheduler n1/key n1/key: worker n1",
+          "apiserver ann/7/8: user ann by apiserver 1", "scheduler n1/key ann/7/8: worker n1",
+          "scheduler n1/key n1/key: worker n1",
           "scheduler n1/key ann/7/8 ann/7/8: user ann by worker n1",
           "scheduler n1/key n1/key ann/7/8: user ann by worker n1"));
 }

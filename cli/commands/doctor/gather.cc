@@ -26,8 +26,8 @@
 #include "frontend/review/review.h"
 #include "frontend/session/caller.h"
 #include "model/tls/pki.h"
-#include "xce/config.h"
 #include "model/tunnel/login.h"
+#include "xce/config.h"
 
 namespace xce::doctor {
 namespace {

@@ -92,7 +92,7 @@ class JobsToJudge {
     request_alone.id = job.array_id != 0 ? job.array_id : job.id;
     request_alone.spec = job.spec;
     request_alone.attempt = state::is_selected(control, job);  // only these get the changes
-    request_alone.spec.body = nullptr;  // the same for all tasks
+    request_alone.spec.body = nullptr;                         // the same for all tasks
     if (!seen_.insert(wire::encode_job(request_alone)).second) return true;
     request_.filter_jobs.push_back(job);
     request_.bytes += encoded_bytes(job, /*full=*/false);  // the filter's queue is bounded by these

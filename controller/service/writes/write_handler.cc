@@ -208,7 +208,8 @@ void WriteHandler::preview(Request request) {
   if (!check_version(request, &command.op)) return;
   ChangePreview preview;
   const Result result = state_->preview(
-      std::move(command), time_of_state(*time_, *state_), [this] { replica_->keep_alive(); }, &preview);
+      std::move(command), time_of_state(*time_, *state_), [this] { replica_->keep_alive(); },
+      &preview);
   if (result.status != 0) return replies_->fail(request, result.message);
   Answer reply = replies_->answer_to(request);
   reply.body = std::move(preview);

@@ -30,8 +30,8 @@ struct Waiter : Request {
   LineEntry entry;
   // On an idle cluster with all hosts of its pool, at any time: the hosts that it could block.
   HostSet usable_hosts;
-  bool is_limited = false;        // by a limit, wherever it runs
-  bool may_be_limited = false;    // by a limit, on some hosts
+  bool is_limited = false;      // by a limit, wherever it runs
+  bool may_be_limited = false;  // by a limit, on some hosts
   // It is limited, but no longer at the later time at which it has hosts. It then has a promise.
   bool outwaits_limit = false;
   bool may_keep_promise = false;  // that it got before the latest starts

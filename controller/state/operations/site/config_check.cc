@@ -148,8 +148,7 @@ class ChangeCheck {
     };
     for (const auto& [key, policy] : tables_.policies.all()) {
       tables_.count_progress();
-      if (is_accounting(policy.kind) && policy.association.user.empty() && keeps(key))
-        put(policy);
+      if (is_accounting(policy.kind) && policy.association.user.empty() && keeps(key)) put(policy);
     }
     for (const Association& association : change_.put.associations)
       if (association.user.empty()) put(policy_with(association));

@@ -213,8 +213,7 @@ void check_preemptions(Scene& scene, const Job& job) {
   const std::vector<Attempt>& recorded = job.attempts->earlier;
   const auto& attempts = scene.history.jobs.at(job.id).attempts;
   const size_t in_vain = std::count_if(recorded.begin(), recorded.end(), [&](const Attempt& each) {
-    return each.stop == StopCause::kPreempted &&
-           attempts.at(attempt_id(each)).placed > last_start;
+    return each.stop == StopCause::kPreempted && attempts.at(attempt_id(each)).placed > last_start;
   });
   if (in_vain > kMostInVain)
     scene.findings.broken(Rule::kPreemption, "job ", job.id, " was preempted ", in_vain,

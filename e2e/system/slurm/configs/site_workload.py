@@ -48,7 +48,9 @@ def running(options: str, copies: int) -> list[str]:
 
 
 def fates_in(partition: str) -> dict[str, str]:
-    node, cpus, memory = min(output(f"sinfo -h -N -p {partition} -o '%N %c %m'").splitlines()).split()
+    node, cpus, memory = min(
+        output(f"sinfo -h -N -p {partition} -o '%N %c %m'").splitlines()
+    ).split()
     has_memory = "--memory" in sys.argv
     fates = {}
     for options in REQUESTS + MEMORY_REQUESTS * has_memory:

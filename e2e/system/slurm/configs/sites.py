@@ -33,7 +33,9 @@ def on_slurm(site: SiteFile, folder: Path) -> Fates:
     for name, text in for_real_slurm(site, "/run/cluster").items():
         (folder / name).write_text(text)
     slurm = [HERE.parent / "diff/real_slurm.sh", "--no-daemons", HERE / "run_site.sh"]
-    return dict(json.loads(output(*slurm, folder, " ".join(site.nodes), *workload(site), folder=folder)))
+    return dict(
+        json.loads(output(*slurm, folder, " ".join(site.nodes), *workload(site), folder=folder))
+    )
 
 
 def on_xce(site: SiteFile, folder: Path, built: Path) -> tuple[Fates, list[str]]:

@@ -14,7 +14,10 @@ ask_slurm() {
 }
 
 case $mode in
-  --record) theirs=$(ask_slurm) && echo "$theirs" >"$here/answers.txt"; exit ;;
+  --record)
+    theirs=$(ask_slurm) && echo "$theirs" >"$here/answers.txt"
+    exit
+    ;;
   --recorded) theirs=$(cat "$here/answers.txt") ;;
   *) theirs=$(ask_slurm) ;;
 esac

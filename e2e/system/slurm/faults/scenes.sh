@@ -41,7 +41,10 @@ scene "a rank fails" "$(broken '' 'exit 3' true)"
 scene "a rank crashes" "$(broken '' 'kill -SEGV $$' true)"
 scene "a rank is killed" "$(broken '' 'kill -KILL $$' true)"
 scene "a rank fails, and the others are stopped" "$(broken -K 'exit 3' 'sleep 600' | grep State)"
-scene "the program is missing" "$(srun -Q -n2 /no/such/program 2>/dev/null; echo "exit $?")"
+scene "the program is missing" "$(
+  srun -Q -n2 /no/such/program 2>/dev/null
+  echo "exit $?"
+)"
 scene "the script crashes" "$(ended "$(batch -o /dev/null --wrap 'kill -SEGV $$')")"
 
 scene "the output's folder cannot exist" "$(ended "$(batch -o bytes/out --wrap true)" | grep State)"
