@@ -31,6 +31,7 @@ wait_until = Waiter(TIMEOUT_S)
 
 TOP = Path(tempfile.mkdtemp(prefix="files-", dir="/tmp"))
 SHARED, LOCAL = TOP / "shared", TOP / "local"
+PROGRAMS = TOP / "programs"  # the worker's, because the users may be unable to enter BUILT
 launcher = Launcher(TOP, BUILT, {"PATH": "/usr/bin:/bin", "HOME": str(TOP)})
 
 
@@ -71,7 +72,9 @@ def await_host(name, is_up):
 def start_worker(name):
     flags = ["--cpus=2", "--cgroup=none", "--min-uid=1", f"--upload-dir={SHARED}"]
     hide = ["unshare", "--mount", "sh", "-c", f'mount -t tmpfs none {LOCAL} && exec "$@"', "-"]
-    launcher.start_worker(name, *flags, "--upload-limit-mb=64", wrapper=hide * (name != "n1"))
+    launcher.start_worker(
+        name, *flags, "--upload-limit-mb=64", wrapper=hide * (name != "n1"), programs=PROGRAMS
+    )
     await_host(name, is_up=True)
 
 
@@ -82,6 +85,9 @@ def setUpModule():
     for directory in (SHARED, LOCAL):
         directory.mkdir()
         directory.chmod(0o1777)
+    PROGRAMS.mkdir()
+    for program in ("xcecd", "shepherd/xce_shepherd", "step/xce_step", "files/xce_files"):
+        shutil.copy(BUILT / "worker" / program, PROGRAMS)
     launcher.use_tls()
     launcher.start_controller("c1")
     launcher.start_scheduler("scheduler")
