@@ -474,7 +474,9 @@ struct ShownJob {
 };
 
 absl::StatusOr<int> run_job(const Context& context, const ShownJob& shown) {
-  if (shown.ref.has_value() == !shown.tags.empty())
+  if (!shown.ref && shown.tags.empty())
+    return absl::InvalidArgumentError("ID is missing: a job, an array, or a task (17[3])");
+  if (shown.ref && !shown.tags.empty())
     return absl::InvalidArgumentError("specify one job ID, or --usage with --tag");
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   if (shown.usage) {

@@ -22,7 +22,7 @@ DIFFERENCES = [
     Difference("^xce_scheduler --help", "^--(preempt|guarantees)-", "`preempt_for_limits`"),
     Difference("^xce import --help", "^--scheduler-config", "`xce import --scheduler-config`"),
     Difference("^xcecd --help", "^--max-launch-failures", "`--max-launch-failures` is gone"),
-    Difference("^xce requeue --help", "^--resubmit", "`xce requeue --resubmit` is gone"),
+    Difference("^xce requeue --help", "^--resubmit", "`--resubmit` is gone"),
     Difference("openapi.json", r"^GET /hosts/\{name\}/changes", "`GET /hosts/{name}/changes`"),
     Difference("^xce cluster compatibility", "", "`xce cluster compatibility` are gone"),
     Difference("^xce_controller --help", "^--initial-(base|compat)", "`--initial-base-release`"),
