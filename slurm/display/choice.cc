@@ -96,10 +96,8 @@ bool Window::has(const Job& job) const {
   };
   const int64_t waited_until = job.start_ms != 0 ? job.start_ms : job.end_ms;
   const int64_t waited_from = eligible_time_ms(job);
-  if (states.empty()) {  // a job that was cancelled before it was eligible counts at its end
-    return (job.eligible_ms != 0 || !is_waiting(job.state)) &&
-           within(waited_from != 0 ? waited_from : job.end_ms, job.end_ms);
-  }
+  if (states.empty())
+    return (job.eligible_ms != 0 || !is_waiting(job.state)) && within(waited_from, job.end_ms);
   return std::any_of(states.begin(), states.end(), [&](const std::string& state) {
     if (state == "RUNNING") return within(job.start_ms, job.end_ms);
     if (state == "PENDING") return within(waited_from, waited_until);

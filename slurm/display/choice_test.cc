@@ -108,11 +108,6 @@ TEST(Window, JobsWaitOnlyFromTheirEligibleTime) {
   job.state = JobState::kHeld;
   EXPECT_FALSE((Window{0, 5000, {}}.has(job)));
   EXPECT_FALSE((Window{0, 5000, {"PENDING"}}.has(job)));
-  Job cancelled = job;
-  cancelled.state = JobState::kKilled;
-  cancelled.end_ms = 3000;
-  EXPECT_TRUE((Window{0, 5000, {}}.has(cancelled)));
-  EXPECT_FALSE((Window{4000, 5000, {}}.has(cancelled)));
   job.state = JobState::kPending;
   job.eligible_ms = 2000;
   EXPECT_TRUE((Window{0, 5000, {}}.has(job)));
