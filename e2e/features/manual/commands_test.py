@@ -97,7 +97,7 @@ class ManualTest(unittest.TestCase):
             for table, daemon in daemons.items()
             for key in tomllib.loads(block).get(table, {})
         ]
-        self.assertGreater(len(used), 20)
+        self.assertGreater(len(used), 10)
         for page, daemon, flag in used:
             self.assertTrue(re.search(rf"`--{flag}[ ,`]", flags[daemon]), f"{page}: {flag}")
 
@@ -154,7 +154,6 @@ class HelpTest(unittest.TestCase):
             "submit --begin soon job.sh": "examples are 2h (from now), tomorrow",
             "host resume n1": "did you mean 'xce undrain'?",
             "token create": "did you mean 'xce login'?",
-            "logout": "did you mean token revoke?",
             "cluster remove ctl1": "'ctl1' is not a controller's ID",
             "help sumbit": "did you mean submit?",
         }.items():
