@@ -61,6 +61,7 @@ def requests_flow_without_a_primary(api: ApiServer, token: str) -> None:
         assert api.ask("GET", "/", token, "web")[0] == 200
         time.sleep(0.05)
     faults.repair()
+    wait_for("the API server reaches a primary", lambda: api.ask("GET", "/readyz")[0] == 200)
     assert len(ready_replicas("web", 1)) == 1
 
 
@@ -77,7 +78,7 @@ def main() -> None:
         crashes_back_off()
         requests_flow_without_a_primary(api, token)
         scaled = api.ask("PUT", "/api/v1/services/web/replicas", token, body={"replicas": 0})
-        assert scaled[0] == 200
+        assert scaled[0] == 200, scaled
         wait_for("no replica", lambda: api.ask("GET", "/", token, "web")[0] == 503)
 
 
