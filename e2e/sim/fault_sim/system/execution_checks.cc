@@ -67,6 +67,10 @@ void ExecutionChecks::stopped(const AttemptFacts& attempt, const Execution& exec
 
 // The processes of a frozen host may run for a moment after it wakes up.
 void ExecutionChecks::continued(const AttemptFacts& attempt, const Execution& execution) {
+  if (!execution.is_step && attempt.spec.requeue && !attempt.spec.recovery->expedite &&
+      !attempt.suspended && attempt.released == 0 && attempt.stop_ordered == 0 &&
+      !scene_.troubles.any(Trouble::kSilent, execution.host, execution.started))
+    scene_.report.coverage.count(Situation::kOutlivedLease);
   scene_.world.after(kMomentAfterThaw, [this, &attempt, &execution] {
     const AttemptFacts* const later = replacement_of(attempt);
     if (later != nullptr && execution.running())

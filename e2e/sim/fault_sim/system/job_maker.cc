@@ -175,7 +175,7 @@ JobSpec make_job(const Setup& setup, Random& random, const std::string& owner, J
   spec.recovery = make_recovery(dice);
   if (dice.uses(Feature::kTimeLimit, 2) || setup.has(Feature::kAccounts))
     spec.time_limit_s = dice.between(2, random.one_in(2) && setup.focus == Focus::kNone ? 8 : 30);
-  if (setup.has_long_outage && (number >> 40) % 3 == 0) let_outlast_lease(setup, &spec);
+  if (setup.has_long_outage && (number >> 40) % 2 == 0) let_outlast_lease(setup, &spec);
   if (setup.has(Feature::kQueues)) spec.queue = one_of(random, kQueueNames);
   if (dice.uses(Feature::kQueues, 4)) options.queues = {spec.queue, one_of(random, kQueueNames)};
   if (dice.uses(Feature::kAccounts, setup.focus == Focus::kQos ? 1 : 2))

@@ -300,8 +300,6 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
     scene.findings.broken(Rule::kHosts, attempt.name(), " ran on ", fold(attempt.hosts),
                           ", but its record has ", recorded.hosts);
   check_gpu_blame(scene, attempt, recorded);
-  if (recorded.suspended_ms != 0 && !attempt.suspended && !attempt.spec.recovery->expedite)
-    scene.report.coverage.count(Situation::kOutlivedLease);
   if (!attempt.epilogs_owed.empty() && undisturbed(scene, attempt, earlier(attempt.placed, kDelay)))
     scene.findings.broken(Rule::kEpilog, attempt.name(), " is over before its epilog on ",
                           *attempt.epilogs_owed.begin());

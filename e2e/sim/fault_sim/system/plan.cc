@@ -126,10 +126,17 @@ void add_step_bursts(Random& random, Plan* plan) {
   }
 }
 
-// At a random time, few jobs that can restart would still run when the lease expires.
+// At a random time, few jobs that can restart would still run when the lease expires. So the
+// outage begins with such a job, and all but the first submissions come a lease later.
 void add_long_outage(Random& random, Plan* plan) {
   if (!plan->setup.has(Feature::kRequeue) || !random.one_in(3)) return;
   plan->setup.has_long_outage = true;
+  const uint64_t delay = plan->setup.lease_ms * kMs + 3 * kSecond;
+  for (Burst& other : plan->bursts) other.time += delay;
+  plan->end += delay;
+  for (int i = 0; i < 6; ++i)
+    plan->bursts.push_back(
+        {kPlanStart, Moment::kNone, random.next(), {{0, EventKind::kSubmit, random.next(), 0}}});
   Burst burst{kPlanStart, Moment::kLeasedRunStarted, random.next(), {}};
   burst.events.push_back({0, EventKind::kLongOutage, random.next(), random.below(kSecond)});
   plan->bursts.push_back(std::move(burst));
