@@ -170,7 +170,7 @@ func conclude(in *Conditional, got reading, tag string) *answer {
 		out.ContentType = "application/json"
 	}
 	if in.IfNoneMatch != "" && matches(in.IfNoneMatch, tag) {
-		out.Status = http.StatusNotModified
+		out.Status, out.ContentType, out.Body = http.StatusNotModified, "", []byte{}
 	}
 	return out
 }
