@@ -18,7 +18,7 @@ var compressed = sync.OnceValue(func() map[string][]byte {
 	for _, entry := range entries {
 		content, _ := files.ReadFile(entry.Name())
 		var packed bytes.Buffer
-		writer := gzip.NewWriter(&packed)
+		writer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression)
 		_, _ = writer.Write(content)
 		_ = writer.Close()
 		all[entry.Name()] = packed.Bytes()
