@@ -38,7 +38,8 @@ constexpr CommandTopic kCommandTopics[] = {
 // The options that no topic lists come last.
 constexpr std::pair<const char*, const char*> kJobOptionTopics[] = {
     {"Main options", "name queue cpus memory gpus time array sheet output afterok"},
-    {"This command", "replicas ready allow wait dry-run quiet job host all-hosts label pty port help"},
+    {"This command",
+     "replicas ready allow wait dry-run quiet job host all-hosts label pty port help"},
     {"More resources", "memory-per-cpu gres license exclusive free-port"},
     {"Parallel tasks",
      "nodes tasks tasks-per-node gpus-per-task total-gpus cpus-per-gpu memory-per-gpu part spread "

@@ -115,8 +115,7 @@ class Pipeline : public ClusterTest {
       cluster_->controller(primary).kill9();
       has_ended.WaitForNotification();  // which holds the answer back
     });
-    const Finished done =
-        xce({"requeue", "--tag", "run=rna7", "--failed", "--env", kMarker}, masters);
+    Finished done = xce({"requeue", "--tag", "run=rna7", "--failed", "--env", kMarker}, masters);
     has_ended.Notify();
     EXPECT_TRUE(is_answered && cluster_->start_controller(primary).ok());
     return done;

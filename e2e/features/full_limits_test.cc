@@ -147,6 +147,7 @@ class FullLimits : public ClusterTest, public testing::WithParamInterface<uint32
       }
     };
     std::vector<std::future<std::string>> threads;
+    threads.reserve(16);
     for (int thread = 0; thread < 16; ++thread)
       threads.push_back(std::async(std::launch::async, submit, thread));
     std::string refusal;

@@ -137,7 +137,8 @@ absl::StatusOr<Manifest> list_local_files(const std::string& directory) {
   for (Names prefixes = {""}; !prefixes.empty();) {
     const std::string prefix = prefixes.back();
     prefixes.pop_back();
-    ASSIGN_OR_RETURN(const Names names, names_in(prefix.empty() ? top : top + "/" + prefix));
+    ASSIGN_OR_RETURN(const Names names,
+                     names_in(prefix.empty() ? top : absl::StrCat(top, "/", prefix)));
     // Git lists a file with a conflict several times.
     for (std::string name : std::set<std::string>(names.begin(), names.end())) {
       if (absl::EndsWith(name, "/")) name.pop_back();

@@ -85,7 +85,7 @@ absl::Status Channel::send(Kind kind, std::string_view bytes) {
 
 absl::Status Channel::stop_if_refused() {
   if (out_.size() < kPieceBytes) return absl::OkStatus();
-  const absl::Status sent = flush();
+  absl::Status sent = flush();
   if (in_.size() == taken_) return sent;
   RETURN_IF_ERROR(receive().status());
   return out_of_turn();

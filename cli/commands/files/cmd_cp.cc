@@ -96,7 +96,7 @@ absl::Status copy_one(Session& session, const CopyPlace& from, const CopyPlace& 
     is_new = is_new || end.exit_code == files::kCopyOfNewDisconnected;
     return status_of_copy(end);
   };
-  const absl::Status status =
+  absl::Status status =
       files::with_stream(calls_of(session, absl::StrCat("cannot reach the files of job ", job.id)),
                          {job.id, "", own_host}, copy);
   if (coded_text_of(status).is(code::kOutputOfOtherUser, code::kFilesOfOtherUser)) {

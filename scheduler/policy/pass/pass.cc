@@ -212,7 +212,7 @@ class Pass::Turns {
 
   // The job waits for hosts or licenses. Returns what preemption leaves it waiting for.
   Refusal claim_room(const Candidate& job, const Where& where) {
-    const Refusal room = preemptors_.make_room(job, &where);
+    Refusal room = preemptors_.make_room(job, &where);
     bool follows = static_cast<bool>(room);
     if (room.rule != Refusal::kRoomIsMade) {
       if (!room) follows = schedule_.claim_with_later_hosts(job);

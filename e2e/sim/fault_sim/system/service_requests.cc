@@ -65,7 +65,7 @@ std::string change_service(Caller& caller) {
 std::string send_service_request(Caller& caller) {
   report_on_replicas(caller);
   const bool defines = caller.scene.state.services().empty() || caller.random.one_in(2);
-  const std::string line = defines ? define_service(caller) : change_service(caller);
+  std::string line = defines ? define_service(caller) : change_service(caller);
   Process::sleep(caller.random.below(2 * kSecond));
   report_on_replicas(caller);
   return line;
