@@ -63,6 +63,12 @@ var trials = []trial{
 	{"PATCH arrays/{id}", labManagers, 202, `arrays/$array {"memory_mb": 64}`, ""},
 	{"POST arrays/{id}/{action}", labManagers, 202, "arrays/$array/kill", ""},
 
+	{"GET services/{name}", everybody, 404, "services/none", ""},
+	{"PUT services/{name}", users, 200, `services/s {"command": ["sleep", "600"]}`, ""},
+	{"PUT services/{name}/replicas", users, 200, `services/s/replicas {"replicas": 0}`, ""},
+	{"PUT services/{name}/users", users, 200, `services/s/users {"allowed_users": ["bob"]}`, ""},
+	{"DELETE services/{name}", users, 200, "services/s", ""},
+
 	{"GET hosts/{name}", everybody, 200, "hosts/host1", ""},
 	{"GET hosts/{name}/history", everybody, 200, "hosts/host1/history", ""},
 	{"GET report/utilization", everybody, 200, "report/utilization", ""},
@@ -142,7 +148,7 @@ var trials = []trial{
 // Everybody may read these, by the beginning of their paths.
 var publicReads = map[string]string{
 	"": "access accounts cluster cluster/controllers cluster/samples corrections events history hosts jobs licenses limits " +
-		"plan pools qos queues report reservations tokens topology users whoami /livez /readyz /metrics",
+		"plan pools qos queues report reservations services tokens topology users whoami /livez /readyz /metrics",
 	slurmAPI: "ping diag licenses shares jobs jobs/state nodes partitions reservations",
 	slurmDB:  "ping jobs accounts associations clusters qos tres users",
 }
