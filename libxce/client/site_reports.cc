@@ -25,7 +25,7 @@ int site_report(xcecli_ctx_t ctx, const report::SiteQuery& query, int64_t now_ms
     page.until_ms = filter.period.until_ms;
   }
   page.now_ms = std::min(page.now_ms, asked.until_ms == 0 ? filter.period.until_ms : now_ms);
-  // The losses of hosts are not kept by user, so they would not match a filtered report.
+  // The losses of hosts have no user, so they would not match a filtered report.
   if (asked.book == LedgerBook::kLosses && asked.accounts.empty() && asked.users.empty() &&
       asked.queues.empty()) {
     asked.book = LedgerBook::kHostLosses;

@@ -38,8 +38,8 @@ struct Connected {
 // Unavailable: the host cannot be reached. FailedPrecondition: the answer was a refusal.
 absl::StatusOr<Connected> connect(const OutputChunk& answer, int patience_ms);
 
-// Calls `use` with a stream, and again with a new one if it returns Unavailable. Goes on to another
-// host after a refusal, and after NotFound from any host but the job's own.
+// Calls `use` with a stream, and again with a new one if it returns Unavailable. Tries another host
+// after a refusal, and after NotFound from any host but the job's own.
 absl::Status with_stream(const CallCluster& call, const StreamTarget& target,
                          const std::function<absl::Status(Connected)>& use);
 

@@ -14,7 +14,7 @@
 //                                         wanted and else '0', > a body for each, < kAnswer {ID}
 //   kCopy     cluster, snapshot's ID      < kAnswer {the new copy's path}
 //   kExpired  cluster                     < kAnswer {paths of copies that have expired}
-//   kDelete   cluster, some of those      < kAnswer {what has been deleted, in words}
+//   kDelete   cluster, some of those      < kAnswer {a message that names the deletions}
 //
 // Either end may send kError {absl::StatusCode, text} instead, which ends the stream. Every request
 // may be repeated on a new stream, so a lost connection needs no other recovery.

@@ -77,7 +77,7 @@ def from_file(path: str) -> str:
 
 
 def needed_python() -> str:
-    """Says in words which interpreter a script runs."""
+    """Describes the interpreter that a script runs, for messages."""
     version = "{}.{}".format(*sys.version_info)
     if _login.is_outside():
         return f"Python {version}, as python{version} or python3 on the job's PATH"

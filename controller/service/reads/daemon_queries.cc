@@ -75,7 +75,7 @@ void DaemonQueries::open_stream(const Request& request, const state::State& stat
   if (job != nullptr && !may_see(*job, who))
     return replies_->fail(request, code::kOutputOfOtherUser(id, job->spec.user));
   if (job != nullptr && (who.role != Role::kUser || who.user != job->spec.user)) {
-    // This is no denial for the audit log, because the caller goes on to ask for the output.
+    // The audit log records no denial, because the caller then asks for the output instead.
     OutputChunk chunk;
     chunk.status = E_XCE_PERM;
     chunk.message = code::kFilesOfOtherUser(id, job->spec.user);

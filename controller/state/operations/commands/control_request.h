@@ -90,7 +90,7 @@ struct Request {
   }
 };
 
-// Signals but KILL end nothing by themselves: the job gets them, and goes on or not.
+// Only KILL ends a job. Other signals are delivered, and the job decides how to react.
 inline bool is_event(const Request& request) {
   constexpr uint32_t kKill = 9;
   const JobControl& control = request.control;
