@@ -21,7 +21,9 @@ class AuditTest(unittest.TestCase):
     def as_user(self, user: str, *words: object) -> subprocess.CompletedProcess[str]:
         stem = self.cluster.folder / f"pki/user-{user}"
         if not stem.with_suffix(".crt").exists():
-            self.cluster.run("xce", "pki", "issue", "pki", "--role=user", f"--name={user}")
+            # Without a deadline, the command does not wait for a slow primary to record it.
+            issue = ("pki", "issue", "pki", "--role=user", f"--name={user}", "--deadline=60")
+            self.cluster.run("xce", *issue)
         files = f"XCE_TLS_CERT={stem}.crt", f"XCE_TLS_KEY={stem}.key"
         return self.cluster.attempt("env", *files, "xce", *words)
 

@@ -54,6 +54,8 @@ class Cluster:
         settings.write_text("".join(f'{key} = "{value}"\n' for key, value in values.items()))
         if os.geteuid() == 0:  # a job's host authenticates every user but root
             self._launcher.env |= {f"XCE_{key.upper()}": path for key, path in files.items()}
+        for name in self.controllers:  # once a majority runs, it would record the last certificate
+            self._launcher.certify("controller", name[1:])
         for name in self.controllers:
             self.start_controller(name)
         release = ".".join(self.run("xce", "version").split()[1].split(".")[:2])
