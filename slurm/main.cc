@@ -1,5 +1,12 @@
 // Slurm's commands over XCE's cluster: one program, whose name says which of them it is.
 // `xce-slurm squeue -u ann` is the same as `squeue -u ann`; `xce-slurm --list` tells all names.
+//
+// Other tools depend on these details:
+// - The program parses options with glibc's `getopt_long`, because tools rely on its abbreviations
+//   and messages.
+// - It prints no notice of a failover, because tools treat any text on standard error as a failure.
+// - Its queries time out in less than 10 s, after which the workflow tool Parsl would give up.
+// - As in Slurm, `scontrol hold` on a running job takes effect at its next requeue.
 #include <string>
 #include <vector>
 

@@ -1,3 +1,11 @@
+// Rules for changes of the members:
+// - The primary refuses to replace a healthy controller, which might have the longest log.
+// - A controller refuses connections from a controller that is not a member, unless that
+//   controller's log has a newer list of members. The newer list need not be committed, because a
+//   restarted controller cannot know whether it is.
+// - Changes of membership have no session, so the primary recognizes a resent change by comparing
+//   it with the current list. If the list has changed since, a resent `add` returns "outcome
+//   unknown", because the member may have been added and removed again.
 #include "controller/consensus/member_changes.h"
 
 #include <spdlog/spdlog.h>

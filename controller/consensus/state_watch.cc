@@ -1,3 +1,11 @@
+// The comparison of the controllers' states, and its limits.
+//
+// A controller computes digests only while the cluster version equals its own release. Patch
+// releases must therefore not change how digests are computed. Digests omit archived jobs, and also
+// reasons and messages, whose wording may differ.
+// - While a controller catches up with the log, only its newest digest is compared.
+// - A primary with a wrong state keeps answering until the difference is found. If it sends a
+//   snapshot to a standby meanwhile, those two can outvote the correct third controller.
 #include "controller/consensus/state_watch.h"
 
 #include <spdlog/spdlog.h>

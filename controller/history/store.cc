@@ -1,3 +1,15 @@
+// How the history uses its database:
+// - Jobs are sorted by user, so one user's data is cheap to measure and delete. Each controller
+//   deletes old jobs according to its own free disk space, so full histories can differ slightly.
+// - Jobs with equal scripts, environments or long host lists share one copy.
+// - A separate thread answers queries, and a time index lets it skip most rows. A query also covers
+//   the finished jobs in memory.
+// - The controller syncs the database only before a snapshot, because replaying the log repeats any
+//   later writes. It stops applying log entries while 64 MiB wait to be written, and stops serving
+//   if a write fails.
+// - A controller that receives a snapshot also gets the archived jobs that it lacks, as one RocksDB
+//   table file. The file's format is fixed, so controllers can use different RocksDB versions.
+// - The database's indexes and filters share a 16 MiB cache, which bounds its memory use.
 #include "controller/history/store.h"
 
 #include <rocksdb/cache.h>

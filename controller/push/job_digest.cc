@@ -1,3 +1,4 @@
+// Schedulers get no host list for a step on 16 or more hosts.
 #include "controller/push/job_digest.h"
 
 #include <memory>

@@ -1,3 +1,11 @@
+// The reply to a request such as a hold says only how many jobs changed, with one message. To
+// report an error for each job, the commands send one request per job. For kills, and for more than
+// 100 jobs, they send batches of 500 instead.
+//
+// `scontrol` and `scancel` must name each refused job even then. They put only jobs with the same
+// state, owner and account into one batch. If part of a batch is refused, they resend the unchanged
+// jobs one at a time. `scontrol requeue` and `release` also keep the jobs in order, so that a later
+// job cannot start first.
 #include "frontend/session/job_control.h"
 
 #include <algorithm>

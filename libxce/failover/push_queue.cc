@@ -1,3 +1,16 @@
+// After a gap, a program normally reads the whole state again. The scheduler cannot place jobs
+// while it does that, so it has a larger queue, and can resume after the last batch of events that
+// it handled. If a program has subscribed only to single jobs, libxce closes the connection instead
+// of sending a gap.
+//
+// Some actions must not overtake events. libxce delays the following until it has delivered all
+// earlier events, or a gap:
+// - Calling the disconnect and reconnect handlers, because the next connection may lead to a
+//   different cluster.
+// - Returning from a call that joins, subscribes or unsubscribes, because the program could not
+//   tell the old subscription's events from the new one's.
+// - Returning from any call of a worker. Otherwise the worker could get a new lease, and resume a
+//   job, before it sees the order to kill that job.
 #include "libxce/failover/push_queue.h"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// A spare connection closes when the certificate of either end expires, when the worker's
+// certificate is revoked, or when the worker's TLS files change.
 #include "libxce/failover/spares.h"
 
 #include <algorithm>

@@ -1,3 +1,16 @@
+// The planner adds the simulated hosts in stages, and runs one pass after each stage:
+// 1. It first adds the hosts that are already starting, in the order in which they were requested.
+//    This keeps each job on the host that was started for it.
+// 2. It then adds each pool's unused hosts, beginning with the cheapest pool. Hosts whose last
+//    start failed come last. While multi-host jobs wait, each stage also offers the remaining hosts
+//    of cheaper pools.
+//
+// When a provider announces that it will take a host away, the planner keeps one extra spare host
+// until that host's jobs have left.
+//
+// The rack of a booting host may be unknown. The planner assumes that it is the rack of the job's
+// hosts that have already joined. If the job then cannot use the host, the pool backs off. The
+// delay is reset only when a job starts on new hosts, so that it grows if the mistake repeats.
 #include "scheduler/pools/demand.h"
 
 #include <algorithm>

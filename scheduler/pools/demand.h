@@ -1,5 +1,5 @@
 // Which hosts the waiting jobs need, found by placing them on hosts that do not exist yet. PURE.
-// docs/internals/pools.md describes the stages.
+// demand.cc describes the stages.
 #ifndef XCE_SCHEDULER_POOLS_DEMAND_H_
 #define XCE_SCHEDULER_POOLS_DEMAND_H_
 

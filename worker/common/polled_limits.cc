@@ -1,3 +1,9 @@
+// In a container, the details of protected processes such as ssh-agent cannot be read, and only the
+// largest of them counts.
+//
+// XCE does not limit memory with `RLIMIT_AS` or `RLIMIT_DATA`, because Java, Go and the sanitizers
+// map much memory that they never use. `RLIMIT_NPROC` counts all of a user's threads, so XCE uses
+// it only to contain a fork bomb until the next poll.
 #include "worker/common/polled_limits.h"
 
 #include <algorithm>

@@ -1,3 +1,20 @@
+// Which cluster a worker joins. docs/internals/restores.md has the rules. The list gives the limits
+// of the check for outdated copies, which compares two numbers: the log's length and the host's
+// reports.
+//
+// A restore counts as later if either the controllers' clock or the worker's clock says so. Its
+// date is never earlier than that of its backup. A request to join names the cluster that the
+// worker expects, and any other cluster refuses it and raises an alarm.
+// - The worker saves the two numbers only when it stops, changes its cluster, finds outdated
+//   controllers, or has its host removed. After a crash, it recognizes only copies that are older
+//   than the saved numbers.
+// - If the copy has all the host's reports, or does not know the host, only its shorter log reveals
+//   it, and that log soon grows. A second check then notices that the worker has seen log entries
+//   which this primary never sent it (`controller/service/writes/term_joins.h`). That check misses
+//   restarted workers, and logs that grew under an earlier primary.
+// - A worker that was refused by the second check remembers the copy for as long as it has jobs. It
+//   can then mistake the real controllers for the copy, if their log is at least as long and has no
+//   newer report from the host. In that case, restart the worker.
 #include "worker/lifecycle/membership.h"
 
 #include <algorithm>

@@ -1,3 +1,15 @@
+// Why the shepherd works as it does. docs/internals/execution.md describes the leases and the
+// guard.
+//
+// A slow disk must not delay a pause. Extending a lease therefore needs no disk access, and a
+// shepherd syncs its files only after its job has ended. Opening a job's output files can block, so
+// the lease is checked both before and after.
+//
+// The shepherd and the guard have different process names, so `pkill` hits only one of them. A PID
+// namespace would be safer than a guard, but it needs root and changes the job's process IDs.
+//
+// The shepherd does not use the faster `vfork`, because the user's process would then share memory
+// with a process of root.
 #include "worker/lifecycle/shepherding.h"
 
 #include <algorithm>

@@ -1,3 +1,11 @@
+// A prolog or epilog needs the list of all the job's hosts. If any of the hosts has such a program,
+// the controllers send the list to each host, whose worker keeps it until the epilog ends. If the
+// list exceeds 256 KiB, a host instead runs the prolog before its first step, with that step's
+// variables.
+//
+// With `--prolog-at-placement`, a prolog can fail on one host while the first host is starting the
+// script. The attempt therefore ends only after the first host has reported what happened to the
+// script.
 #include "worker/lifecycle/site_jobs.h"
 
 #include <iterator>

@@ -1,3 +1,15 @@
+// The worker kills leftover processes at these times:
+// - At startup, it kills processes whose variable `XCE_JOB_MARK` names a job that it does not know.
+// - After it first joins the cluster, it kills the jobs that it had started with an earlier data
+//   directory.
+// - Each time it joins, it kills the jobs that the controllers no longer list.
+//
+// If a newer attempt of such a job may already be running, the worker sends SIGKILL without a grace
+// period. It starts no other job until those processes are gone.
+//
+// A hung disk can block the worker's thread that starts and stops jobs. The thread that sends
+// heartbeats detects this. When the disk recovers, the worker rejoins the cluster before it starts
+// any job, in case jobs were cancelled meanwhile.
 #include "worker/lifecycle/supervision.h"
 
 #include <algorithm>

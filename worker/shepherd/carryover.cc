@@ -1,3 +1,17 @@
+// For a job that ends within 100 ms, forks, cgroups and disk syncs are most of the cost. XCE
+// reduces them as follows:
+// - The job's first process starts without waiting for the shepherd, unless the job has a lease, a
+//   PAM session or a container.
+// - After a job without a lease, the shepherd waits 100 ms to be reused for another job. Its
+//   process is named `xce-idle` meanwhile.
+// - On cgroup v1, the next job with the same user and limits reuses the cgroup. That job would be
+//   charged for the files still cached there, so the cgroup is reused only if they total at most 4
+//   MiB.
+// - On cgroup v2, a cgroup cannot be renamed for reuse. The shepherd instead forks the job directly
+//   into a new cgroup, which avoids a global kernel lock. This needs Linux 5.7, and is not done
+//   with PAM.
+// - The worker writes the results of several jobs with one sync, and does not wait for the
+//   shepherds' own syncs. When many jobs end, it collects results for up to 20 ms.
 #include "worker/shepherd/carryover.h"
 
 #include <utility>

@@ -1,3 +1,12 @@
+// After many hosts were silent at once, the host timeout starts again from zero. If no host
+// answered at all, the wait for the leases starts again too, except for a host whose worker is
+// waiting to join with a new data directory.
+//
+// The progress timer of a job is reset:
+// - After a failover, after the job was suspended, and after one of its hosts was unreachable.
+// - When the controllers' writes have stalled for 5 s, or for a quarter of the job's progress
+//   timeout. This happens only once between two reports, so that repeated stalls cannot keep a hung
+//   job alive.
 #include "controller/service/monitors/attempt_monitor.h"
 
 #include <algorithm>

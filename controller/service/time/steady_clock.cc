@@ -1,3 +1,14 @@
+// The clocks can also jump while there is no primary. To detect this, each controller saves the
+// offset between steady time and its machine's monotonic clock in the file `clock-anchor`. This
+// anchor is valid until the machine reboots.
+// - A new primary that has no anchor mistakes a forward jump for an outage. When a job ends, the
+//   run time that its worker measured corrects the error.
+// - An entry that a standby applies late would make its anchor too low. A standby therefore lowers
+//   its anchor by more than a second only if the entry is new and agrees with the majority's
+//   clocks.
+// - With only two controllers running, there is no median. Cluster time then advances evenly, and
+//   stays between their two clocks. If the primary's machine has rebooted, cluster time can lag
+//   until the third controller returns.
 #include "controller/service/time/steady_clock.h"
 
 #include <algorithm>

@@ -1,3 +1,13 @@
+// The capacity book stores only sums over hosts, so its size does not depend on the number of
+// hosts. Each log entry updates the sums for the hosts that it changed. The books keep at most one
+// point per hour and series, and merge old points when they exceed 4 million in total (96 MB). A
+// host's history needs about 200 bytes for each change of state, plus the reason.
+//
+// A working primary writes an entry at least once a minute. After a gap of over five minutes, as
+// after a restore, the books record the capacity during the gap as unknown.
+//
+// If the clocks are set back by up to an hour, the books pause until the clocks have caught up.
+// After a larger jump, they continue at the new time, but skip any period that already has records.
 #include "controller/state/ledger/books.h"
 
 #include <algorithm>

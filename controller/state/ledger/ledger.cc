@@ -1,3 +1,10 @@
+// Beyond these sizes, the listed names are recorded as "(other)":
+// - 25,000 lines: Undefined accounts, in new lines.
+// - 50,000 lines, or 512 bytes for a line's names: The account, user and queue.
+// - 16 GPU types per line: Further types.
+//
+// A long report is read in pages, which all describe the moment at which the first page was read.
+// If the ledger drops one of the report's boundaries meanwhile, the client starts again.
 #include "controller/state/ledger/ledger.h"
 
 #include <algorithm>

@@ -1,3 +1,6 @@
+// The metrics come from the `workload` request, which sums the unfinished jobs in pages of 4,000.
+// The pages are ordered by job ID, so no job is counted twice. The histogram of waiting times
+// exists only on the primary, and is not replicated.
 #include "controller/state/queries/workload.h"
 
 #include <algorithm>

@@ -1,3 +1,10 @@
+// All controllers must refuse the same requests, so request limits count only replicated data that
+// the user controls. For example, a script counts once for each job that uses it, even if the jobs
+// share one copy in memory. Finished jobs do not count.
+//
+// Toward the limit on sessions, each session counts as one, plus one for each KiB of results that
+// it stores. When the limit is reached, the user with the highest count loses the session that has
+// been idle longest.
 #include "controller/state/tables/limit_table.h"
 
 #include <iterator>

@@ -1,3 +1,5 @@
+// The job's old record stays in the history until the job is archived again. Queries show the
+// current job instead.
 #include "controller/state/operations/commands/revival.h"
 
 #include <iterator>

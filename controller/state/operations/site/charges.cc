@@ -1,3 +1,16 @@
+// What each event does to the ledger:
+// - An attempt releases hosts: Its usage is added to the budgets.
+// - A `--no-kill` job loses a host: That host's share is released, and never counts as lost work.
+// - There is no primary, or the first host is silent: That time is charged only if the run time
+//   that a worker measured covers it.
+// - An attempt fails, times out, is lost or is preempted: The time since its last checkpoint also
+//   counts as lost work, for at most its last 64 periods of running.
+// - Usage is reset with `RawUsage=0`: Fair share omits the line's earlier usage.
+// - The clocks jump: Meters and resets move with the clocks. Finished usage stays, and a report up
+//   to the present includes any that now lies in the future.
+// - Correction: A credit takes nothing from meters, so no rate becomes negative.
+// - A damaged snapshot is salvaged: Usage without a job or meter ends, and a job without a meter
+//   gets one.
 #include "controller/state/operations/site/charges.h"
 
 #include <algorithm>

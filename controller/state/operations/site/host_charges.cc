@@ -1,3 +1,7 @@
+// Once the provider confirms an instance, the ledger charges its cost to an owner. The instance's
+// record also holds the share of the host that was planned for a job, until that share has been
+// charged. If the instance stops with a share still uncharged, its start counts as wasted, whatever
+// the cause.
 #include "controller/state/operations/site/host_charges.h"
 
 #include <algorithm>

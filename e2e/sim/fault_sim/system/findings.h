@@ -1,5 +1,5 @@
 // The rules that a run must keep, and the record of those that it broke.
-// docs/internals/simulator.md says which guarantee each rule checks.
+// e2e/sim/fault_sim/README.md says which guarantee each rule checks.
 #ifndef XCE_E2E_SIM_FAULT_SIM_SYSTEM_FINDINGS_H_
 #define XCE_E2E_SIM_FAULT_SIM_SYSTEM_FINDINGS_H_
 

@@ -1,3 +1,14 @@
+// If the script exited first, its result counts, and the controllers withdraw their order to
+// preempt the job or to restart it as hung. An order that was caused by a lost host or a failed
+// prolog is withdrawn only if the script succeeded.
+//
+// `srun` passes SIGTERM on to its tasks. So if a step dies from SIGTERM or SIGKILL, or exits with
+// 143, after an order to stop the job, its state is `KILLED`. The exception is a step that was the
+// first to fail in its attempt.
+//
+// To stop a job, the worker sends the signal in the job's field `kill_signal`, which the
+// controllers can later change to SIGKILL. If the script ends early, its steps may use the rest of
+// the grace period. The shepherd runs the timer for a notice of preemption.
 #include "controller/state/operations/jobs/attempts/attempts.h"
 
 #include <algorithm>

@@ -1,3 +1,8 @@
+// An attempt is inherited if it was launched under another cluster ID (docs/internals/restores.md).
+//
+// An inherited attempt may start steps and record checkpoints only if the backup contained it. The
+// backup must also come from the cluster that launched the attempt, or from a restore of that
+// cluster. A named container stays with its job through any number of restores.
 #include "controller/state/operations/jobs/attempts/replaced_attempts.h"
 
 #include "controller/state/operations/jobs/attempts/attempt_log.h"
