@@ -1,4 +1,8 @@
 // Package events hands the controllers' pushes to the server-sent event streams. Pure Go, safe for all goroutines.
+//
+// Encoding events as JSON is costly. The API server encodes every event that a connected client
+// wants, but only 1,024 others per second. A client that reconnects cannot resume its stream if it
+// has missed an event that was not encoded.
 package events
 
 import (

@@ -1,3 +1,10 @@
+// A large snapshot takes time to load. A starting controller therefore joins Raft as soon as it has
+// verified the checksums, so that it can vote while it loads. Replaying the log afterwards produces
+// no events, so subscribers must read the state again.
+//
+// A controller never starts from damaged data, because its state would differ from the others'. To
+// salvage such data, `--accept-loss` searches the snapshot for the parts that are still well
+// formed.
 #include "controller/consensus/recovery.h"
 
 #include <spdlog/spdlog.h>

@@ -1,3 +1,11 @@
+// Bounds and costs of subscriptions:
+// - A controller disconnects a subscriber that is 262,144 events or 96 MiB behind. It also
+//   disconnects any client that leaves 8 MiB of replies unread, or acknowledges nothing for 20 s.
+// - An idle subscriber pings the controller every second, and drops the connection after 4 s
+//   without an answer.
+// - `xce wait`, `run` and `logs -f` subscribe only to their own jobs, at most 4,096 per connection.
+// - A job's output causes no events. While a client waits for output, the worker polls the file
+//   every 2 to 20 ms.
 #include "controller/push/hub.h"
 
 #include <algorithm>

@@ -1,5 +1,4 @@
-// Why the shepherd works as it does. docs/internals/execution.md describes the leases and the
-// guard.
+// Why the shepherd works as it does. docs/internals/execution.md describes leases and the guard.
 //
 // A slow disk must not delay a pause. Extending a lease therefore needs no disk access, and a
 // shepherd syncs its files only after its job has ended. Opening a job's output files can block, so
@@ -10,6 +9,10 @@
 //
 // The shepherd does not use the faster `vfork`, because the user's process would then share memory
 // with a process of root.
+//
+// A signal for the whole job reaches each step through the step's own shepherd, so `srun` must not
+// forward it as well. The script's shepherd therefore marks such a signal, by sending the job's ID
+// as its `sigqueue` value.
 #include "worker/lifecycle/shepherding.h"
 
 #include <algorithm>

@@ -1,3 +1,9 @@
+// `srun` does not mix output lines of up to 64 KiB from different tasks. A slow reader delays input
+// or output, but never signals.
+//
+// When a script exits, its remaining steps are killed. So that a finished step does not count as
+// killed, `srun` waits up to 2 s for `xce_step` to exit, and a step is `KILLED` only if SIGKILL
+// really ended it.
 #include "worker/step/step.h"
 
 #include <signal.h>

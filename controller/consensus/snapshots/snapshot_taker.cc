@@ -1,3 +1,7 @@
+// After a snapshot, the controller deletes the older part of its log. It keeps the last 8,192
+// entries or 16 MiB, so that lagging standbys can catch up. For a standby that is connected, it
+// keeps up to 131,072 entries or 64 MiB. These entries also stay in memory, mostly compressed. The
+// previous snapshot is kept as a fallback for as long as the log reaches back to it.
 #include "controller/consensus/snapshots/snapshot_taker.h"
 
 #include <fcntl.h>

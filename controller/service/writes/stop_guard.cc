@@ -1,3 +1,6 @@
+// A restarted scheduler does not know how long the log was. The primary therefore also refuses to
+// stop a host whose worker rejects this cluster, or has seen a later Raft term. A new primary waits
+// `--host-grace-ms` for such workers to connect before it allows any stop.
 #include "controller/service/writes/stop_guard.h"
 
 #include <set>

@@ -8,6 +8,11 @@
 //
 // If the clocks are set back by up to an hour, the books pause until the clocks have caught up.
 // After a larger jump, they continue at the new time, but skip any period that already has records.
+//
+// What each book has a tally for, and the most tallies:
+// - Capacity: Pool, set of queues and resource: 10,000.
+// - Efficiency, losses: Account, user and queue: 50,000 each.
+// - Losses of hosts: Host: 50,000.
 #include "controller/state/ledger/books.h"
 
 #include <algorithm>

@@ -1,3 +1,15 @@
+// Details of promises, beyond docs/admin/scheduling.md:
+// - A promise outlasts the job's reservation, because running jobs may end early. A promise on
+//   hosts that are reserved for others binds only from the end of that reservation, and later jobs
+//   get promises there too. If the job's limits cover no other hosts, it keeps no part of them
+//   until then.
+// - Jobs that end before a promise may use its part of a limit. A job that waits for a limit has a
+//   promise only if that limit is free by the time its hosts are.
+// - A pending reason names no latest start if the job follows another's turn on its hosts, has
+//   several hosts of which a pool may stop one, or is behind a job that waits for both reserved and
+//   other hosts.
+// - With `conservative`, only the first job's promise counts on preemption, and only its pending
+//   reason names a latest start. Later places can move when an earlier job gets other hosts.
 #include "scheduler/policy/claims/promises.h"
 
 #include <algorithm>

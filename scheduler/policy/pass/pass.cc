@@ -1,3 +1,11 @@
+// A pass enters each decision in the view at once, and sends the decisions to the controllers while
+// it continues. New events from the primary wait until the pass ends. A pass ends early when it has
+// been starting jobs for half a second, or when a decision changes what an earlier job is entitled
+// to.
+//
+// Between passes, the scheduler remembers only the promised start times, and the claims of jobs
+// that have preempted others. A scheduler that has just taken over knows neither, and gives those
+// resources to the waiting jobs in their order.
 #include "scheduler/policy/pass/pass.h"
 
 #include <algorithm>

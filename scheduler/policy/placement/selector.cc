@@ -1,3 +1,17 @@
+// Details of the selection; selector.h gives the idea.
+//
+// Part of a limit may be set aside for an earlier job. If the chosen hosts need that part, the
+// selector searches again without it.
+//
+// The state machine verifies each start with the same rack rules as the selector
+// (`model/types/rack_rules.h`). A job with exclusive racks also holds the hosts that it does not
+// use in those racks, so they look busy to other jobs.
+//
+// The scheduler keeps equivalent hosts next to each other in its list, so most selections examine
+// only a few hosts:
+// - A start on one host: One host of each kind, and one idle host per rack.
+// - A multi-host job in racks: Every host that has room.
+// - A promise of a later start: Every host.
 #include "scheduler/policy/placement/selector.h"
 
 #include <algorithm>

@@ -9,6 +9,9 @@
 // To stop a job, the worker sends the signal in the job's field `kill_signal`, which the
 // controllers can later change to SIGKILL. If the script ends early, its steps may use the rest of
 // the grace period. The shepherd runs the timer for a notice of preemption.
+//
+// The state machine stores the contents of a job's `/etc/hosts` with the job's attempt and steps,
+// so a worker does not need the records of other hosts.
 #include "controller/state/operations/jobs/attempts/attempts.h"
 
 #include <algorithm>

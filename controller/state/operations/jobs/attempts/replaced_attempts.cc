@@ -3,6 +3,11 @@
 // An inherited attempt may start steps and record checkpoints only if the backup contained it. The
 // backup must also come from the cluster that launched the attempt, or from a restore of that
 // cluster. A named container stays with its job through any number of restores.
+//
+// If a backup is restored twice, a new attempt can get the same ID as an inherited one. Only the
+// new attempt can be `STARTING`, because a restore leaves no job in that state. A worker that sees
+// this kills the inherited attempt, and returns the new one to the queue. The controllers ignore
+// inherited reports about a `STARTING` job.
 #include "controller/state/operations/jobs/attempts/replaced_attempts.h"
 
 #include "controller/state/operations/jobs/attempts/attempt_log.h"
