@@ -5,13 +5,17 @@ import re
 from collections.abc import Callable
 
 MAX_NODES = 16
-# These name the site's machines, files and programs, need a database or cgroups, or are obsolete.
-LOCAL_KEYS = re.compile(
-    r"(Accounting|AcctGather|Auth|Backup|Control|JobAcctGather|JobComp|Slurmctld|Slurmd|SlurmSched"
-    r"|HealthCheck|TaskPlugin)\w*|\w*(Prolog|Epilog|Program|Plugins|PlugStack)\w*"
-    r"|FastSchedule|MailProg|PluginDir|ProctrackType|SlurmUser|StateSaveLocation"
-    r"|NodeAddr|NodeHostname|Port|MemSpecLimit|CoreSpecCount|CpuSpecList",
+# The settings that decide which jobs run and what they get. None names a program or a file.
+KEPT_KEYS = re.compile(
+    r"(DefCpu|DefMem|MaxMem|Preempt|Priority|SelectType)\w*|ClusterName|DisableRootJobs"
+    r"|EnforcePartLimits|GresTypes|InactiveLimit|JobRequeue|KillWait|Licenses|MaxTasksPerNode"
+    r"|MinJobAge|OverTimeLimit|ReturnToService|SchedulerType|WaitTime",
     re.IGNORECASE,
+)
+RECORDS = ("nodename", "nodeset", "partitionname")
+# In a record, these name the site's machines or need cgroups.
+LOCAL_KEYS = re.compile(
+    r"BcastAddr|NodeAddr|NodeHostname|Port|MemSpecLimit|CoreSpecCount|CpuSpecList", re.IGNORECASE
 )
 
 
@@ -21,17 +25,29 @@ class SiteFile:
     nodes: dict[str, str]  # each node's other settings, by its name
 
 
+def kept_words(line: str) -> list[str]:
+    keys = {word: word.split("=")[0].lower() for word in line.split()}
+    first = next(iter(keys.values()), "")
+    if first == "include":
+        raise ValueError(f"replace the line '{line.strip()}' with that file's text")
+    if first in RECORDS:
+        return [word for word, key in keys.items() if not LOCAL_KEYS.fullmatch(key)]
+    return [word for word, key in keys.items() if KEPT_KEYS.fullmatch(key)]
+
+
 def reduced(text: str, expand: Callable[[str], list[str]]) -> SiteFile:
     """`expand` turns a host list into names. Raises ValueError if there are too many, or none."""
     lines, nodes = [], {}
     text = re.sub(r"#.*", "", text).replace("\\\n", " ").replace("cons_res", "cons_tres")
     for line in text.splitlines():
-        words = [word for word in line.split() if not LOCAL_KEYS.fullmatch(word.split("=")[0])]
+        words = kept_words(line)
         key, _, value = words[0].partition("=") if words else ("", "", "")
         if key.lower() != "nodename" or value.upper() == "DEFAULT":
             lines.append(" ".join(words))
             continue
         for name in expand(value):
+            if not re.fullmatch(r"\w[\w.-]*", name):
+                raise ValueError(f"invalid node name {name}")
             nodes[name] = " ".join(words[1:])
             lines.append(f"NodeName={name} {nodes[name]}")
     if not 1 <= len(nodes) <= MAX_NODES:

@@ -5,6 +5,7 @@ Waits until that many nodes are idle. Each job is cancelled before the next tria
 """
 
 import json
+import shlex
 import subprocess
 import sys
 import time
@@ -17,7 +18,7 @@ UNDECIDED = ("None", "Prolog", "")
 
 
 def output(command: str) -> str:
-    done = subprocess.run(["sh", "-c", command], capture_output=True, text=True, check=False)
+    done = subprocess.run(shlex.split(command), capture_output=True, text=True, check=False)
     return done.stdout.strip()
 
 
@@ -64,7 +65,8 @@ def fates_in(partition: str) -> dict[str, str]:
 
 
 def main() -> None:
-    lines_when("sinfo -h -a -N -t idle -o %N | sort -u", int(sys.argv[1]))
+    # A node has a line in each of its partitions.
+    lines_when("sh -c 'sinfo -h -a -N -t idle -o %N | sort -u'", int(sys.argv[1]))
     partitions = set(output("sinfo -h -a -o %R").split()) - {"default"}
     fates: dict[str, str] = {}
     for partition in sorted(partitions):

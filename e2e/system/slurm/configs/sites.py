@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Runs one workload on Slurm with a site's slurm.conf, and on XCE after importing that file.
 
-A file fails if the results differ although the import applies it without --accept.
+A file fails if the results differ although the import applies it without --accept. Each cluster
+runs in sandbox.sh.
 """
 
 import argparse
@@ -12,54 +13,37 @@ import sys
 import tempfile
 from pathlib import Path
 
-from imported import Launcher, accept_options
 from site_file import SiteFile, for_real_slurm, reduced
 
 HERE = Path(__file__).resolve().parent
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+PYTHON = ["/usr/bin/python3", "-B"]
 Fates = dict[str, str]
 
 
-def output(*words: object, folder: Path, env: dict[str, str] | None = None) -> str:
-    command = [str(word) for word in words]
-    return subprocess.check_output(command, cwd=folder, env=env, text=True)
+def output(*words: object) -> str:
+    return subprocess.check_output([str(word) for word in words], text=True)
 
 
-def workload(site: SiteFile) -> list[object]:
+def run_workload(site: SiteFile, sandbox: list[object], cluster: list[object]) -> Fates:
+    """`sandbox` has the arguments of sandbox.sh. `cluster` is the command that starts the nodes."""
     memory = ["--memory"] if "realmemory" in site.text.lower() else []
-    return ["/usr/bin/python3", "-B", HERE / "site_workload.py", len(site.nodes), *memory]
+    workload = [*PYTHON, HERE / "site_workload.py", len(site.nodes), *memory]
+    command = [*cluster, " ".join(site.nodes), *workload]
+    return dict(json.loads(output(HERE / "sandbox.sh", *sandbox, HERE.parents[2], "--", *command)))
 
 
 def on_slurm(site: SiteFile, folder: Path) -> Fates:
     for name, text in for_real_slurm(site, "/run/cluster").items():
         (folder / name).write_text(text)
-    slurm = [HERE.parent / "diff/real_slurm.sh", "--no-daemons", HERE / "run_site.sh"]
-    return dict(
-        json.loads(output(*slurm, folder, " ".join(site.nodes), *workload(site), folder=folder))
-    )
+    return run_workload(site, [CACHE / "xce/slurm-24.11/usr", folder], [HERE / "run_site.sh"])
 
 
 def on_xce(site: SiteFile, folder: Path, built: Path) -> tuple[Fates, list[str]]:
     """Also returns the --accept options that the import needs."""
     (folder / "slurm.conf").write_text(site.text)
-    (folder / "bin").mkdir()
-    for name in ("sbatch", "scancel", "sinfo", "squeue"):
-        (folder / "bin" / name).symlink_to(built / "slurm/xce-slurm")
-    path = f"{folder / 'bin'}:{os.defpath}"
-    launcher = Launcher(folder, built, {"HOME": str(folder), "PATH": path})
-    env = {**launcher.env, "XCE_MASTERS": launcher.masters}
-    command = [built / "cli/xce", "import", "slurm.conf", "--slurm-release=24.11", "--json"]
-    try:
-        launcher.start_controller("c1")
-        launcher.start_scheduler("scheduler")
-        preview = output(*command, "--worker-settings=workers", folder=folder, env=env)
-        accepted = accept_options(json.loads(preview)["import"])
-        output(*command, "--apply", *accepted, folder=folder, env=env)
-        for node in site.nodes:
-            launcher.config = str(folder / f"workers/{node}.toml")
-            launcher.start_worker(node, "--cgroup=none", "--jobs-as-root")
-        return dict(json.loads(output(*workload(site), folder=folder, env=env))), accepted
-    finally:
-        launcher.close()
+    fates = run_workload(site, ["/usr", folder, built], [*PYTHON, HERE / "run_imported.py", built])
+    return fates, (folder / "accepted").read_text().split()
 
 
 def compare(path: Path, built: Path) -> str:
@@ -68,7 +52,7 @@ def compare(path: Path, built: Path) -> str:
         hostnames = [built / "slurm/xce-slurm", "scontrol", "show", "hostnames"]
         site = reduced(
             path.read_text(encoding="utf-8-sig"),
-            lambda hosts: output(*hostnames, hosts, folder=Path(one)).split(),
+            lambda hosts: output(*hostnames, hosts).split(),
         )
         theirs = on_slurm(site, Path(one))
         ours, accepted = on_xce(site, Path(other), built)
@@ -93,7 +77,7 @@ def main() -> int:
     verdicts = []
     for path in arguments.sites:
         try:
-            verdicts.append(compare(path, arguments.built.absolute()))
+            verdicts.append(compare(path, arguments.built.resolve()))
         except (OSError, ValueError, subprocess.CalledProcessError) as error:
             print(f"FAILED {path}: {error}", flush=True)
             verdicts.append("FAILED")
