@@ -61,7 +61,7 @@ def for_real_slurm(site: SiteFile, folder: str) -> dict[str, str]:
     for number, (name, settings) in enumerate(site.nodes.items()):
         address = f"NodeAddr=127.0.0.1 Port={17001 + number}"
         text = text.replace(f"NodeName={name} ", f"NodeName={name} {address} ")
-        if gpus := re.search(r"Gres=gpu(?::([a-z]\w*))?:(\d+)", settings, re.IGNORECASE):
+        if gpus := re.search(r"Gres=gpu(?::([a-z][\w.-]*))?:(\d+)", settings, re.IGNORECASE):
             kind = f"Type={gpus[1]}" if gpus[1] else ""
             gres += f"NodeName={name} Name=gpu {kind} File={folder}/gpu[0-{int(gpus[2]) - 1}]\n"
     own = f"""SlurmctldHost=login(127.0.0.1)
