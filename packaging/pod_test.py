@@ -124,6 +124,16 @@ class PodTest(unittest.TestCase):
                 pod.kill()
         self.assertEqual(backup.stat().st_mode & 0o077, 0)
 
+    def test_a_chain_expires_with_its_shortest_certificate(self) -> None:
+        """A pool's host gives notice after half of this time."""
+        script = f"""
+            xce pki issue /etc/xce/secret --role worker --name brief --days 2 >&2
+            cat /etc/xce/secret/worker-{{pod,brief}}.crt >{WORK}/chain.crt
+            . {POD}/common.sh
+            seconds_until_expiry {WORK}/chain.crt
+        """
+        self.assertEqual(round(int(subprocess.check_output(["bash", "-ec", script])) / 86400), 2)
+
     def test_runs_the_health_check_of_the_site(self) -> None:
         """The worker passes no variables to a health check."""
         check = WORK / "check"

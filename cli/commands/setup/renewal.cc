@@ -147,6 +147,8 @@ absl::StatusOr<bool> renew_one(const RenewalSettings& settings, const std::strin
       has_authority(settings) &&
       net::pki_is_revoked(settings.authority_dir, read_setup_file(files.cert).value_or(""));
   const bool renews = (due && !is_revoked) || forced || !repaired.ok();
+  // Something else issues this machine's certificates, as in the Helm chart.
+  if (!renews && !has_authority(settings) && settings.authority_address.empty()) return false;
   ASSIGN_OR_RETURN(const net::Trust trust, update_files(settings, files, owner, renews));
   if (trust.trusted.empty() || is_revoked) return renews;
   const auto is_from_signer = [&] {

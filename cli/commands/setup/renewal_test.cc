@@ -49,6 +49,13 @@ class RenewalTest : public net::TestAuthority {
   net::TlsFiles worker_;
 };
 
+TEST_F(RenewalTest, WithoutAnAuthorityOnlyANeededRenewalFails) {
+  ASSERT_EQ(join(), absl::OkStatus());
+  settings_.authority_address.clear();
+  EXPECT_EQ(renew_certificates(settings_, /*all=*/false).value_or(-1), 0);
+  EXPECT_FALSE(renew_certificates(settings_, /*all=*/true).ok());
+}
+
 TEST_F(RenewalTest, AJoinCanBeRepeatedWhereverItStops) {
   bool finished = false;
   for (int renames = 0; !finished && renames < 10; ++renames) {

@@ -22,6 +22,14 @@ use_certificate() {
   ln -sf /etc/xce/secret/ca.crt /etc/xce/pki/ca.crt
 }
 
+# seconds_until_expiry FILE: prints the time until the first certificate of a chain expires.
+seconds_until_expiry() {
+  local end_s
+  end_s=$(openssl storeutl -noout -text -certs "$1" | sed -n 's/^ *Not After *: //p' |
+    date -f - +%s | sort -n | sed -n 1p)
+  echo $((end_s - EPOCHSECONDS))
+}
+
 # Creates the missing home directories of the chart's users.
 make_homes() {
   local uid gid home
