@@ -17,13 +17,8 @@ CodedText settle_part_queues(const FindQueue& find, JobSpec* spec) {
     spans_queues = spans_queues || part.queue != options.parts.front().queue;
   }
   spec->queue = options.parts.front().queue;
-  const bool has_memory = options.all_memory || options.memory_per_cpu_mb != 0;
-  for (JobPart& part : options.parts) {
-    if (!spans_queues)
-      part.queue.clear();
-    else if (!has_memory && part.memory_mb == 0 && part.memory_per_cpu_mb == 0)
-      part.memory_per_cpu_mb = find(part.queue)->default_memory_per_cpu_mb;
-  }
+  if (!spans_queues)
+    for (JobPart& part : options.parts) part.queue.clear();
   spec->options = std::move(options);
   return {};
 }

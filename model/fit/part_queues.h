@@ -14,8 +14,8 @@ namespace xce::fit {
 using FindQueue = std::function<const Queue*(const std::string&)>;
 
 // Gives the job the queue of its first part. If the parts are in several queues, each then names
-// its own and has that queue's default memory. Otherwise none names a queue. Returns why a part has
-// no queue, or nothing. There must be parts.
+// its own. Otherwise none names a queue. Returns why a part has no queue, or nothing. There must be
+// parts.
 CodedText settle_part_queues(const FindQueue& find, JobSpec* spec);
 
 }  // namespace xce::fit

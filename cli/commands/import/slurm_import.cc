@@ -331,7 +331,10 @@ void SlurmImport::apply_cluster_rules(const Settings& settings, QueueSettings* q
   }
   made.ignore_memory = !schedules_memory(globals_, settings);
   made.soft_memory = !made.ignore_memory && !enforces_memory_;
-  made.all_memory = !made.ignore_memory;  // Slurm's default, unless the queue has an amount
+  if (made.default_memory_per_cpu_mb != 0) made.default_memory_mb = 0;
+  // Slurm's default
+  made.all_memory =
+      !made.ignore_memory && (made.default_memory_per_cpu_mb | made.default_memory_mb) == 0;
   if (names_memory_rules_)
     queue->mask |= bit_of(QueueChange::soft_memory) | bit_of(QueueChange::ignore_memory) |
                    bit_of(QueueChange::all_memory);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "controller/state/operations/commands/control.h"
+#include "controller/state/operations/jobs/admission/queue_memory.h"
 #include "model/types/size.h"
 #include "model/wire/codec.h"
 
@@ -26,12 +27,8 @@ void add_defaults(const state::State& state, JobSpec* spec) {
     if (queue.is_default && spec->queue.empty()) spec->queue = name;
   // Retries raise the queue's default memory too, so the filter must see it.
   const auto queue = state.queues().find(spec->queue);
-  if (spec->recovery->retry_memory_percent == 0 || queue == state.queues().end() ||
-      spec->memory_mb != 0 || spec->options->memory_per_cpu_mb != 0 || spec->options->all_memory)
-    return;
-  JobOptions options = spec->options;
-  options.memory_per_cpu_mb = queue->second.default_memory_per_cpu_mb;
-  spec->options = std::move(options);
+  if (spec->recovery->retry_memory_percent != 0 && queue != state.queues().end())
+    state::add_default_memory(state.version(), queue->second, *spec);
 }
 
 // Collects the distinct jobs that a requeue may run again. That includes jobs that are waiting now,

@@ -41,10 +41,16 @@ Result check_idle_gpu_times(const Queue& queue) {
   return {};
 }
 
+int count_memory_defaults(const Queue& queue) {
+  return (queue.default_memory_per_cpu_mb != 0 ? 1 : 0) + (queue.default_memory_mb != 0 ? 1 : 0) +
+         (queue.all_memory ? 1 : 0);
+}
+
 // What the queue would be like after the change.
 Result check(const Queue& queue) {
   if (queue.max_time_s && queue.default_time_s > queue.max_time_s)
     return refuse(code::kDefaultTimeOverMaximum(queue.default_time_s, queue.max_time_s));
+  if (count_memory_defaults(queue) > 1) return refuse(code::kSeveralMemoryDefaults());
   if (const uint32_t most_mb = queue.max_memory_per_cpu_mb;
       most_mb != 0 && queue.default_memory_per_cpu_mb > most_mb)
     return refuse(code::kDefaultMemoryOverMaximum(queue.default_memory_per_cpu_mb, most_mb));
@@ -73,6 +79,14 @@ Result check_limits_qos(const Tables& tables, const Queue& queue) {
 // The queue with what the mask names of `given`; is_default is settled by make_default.
 Queue merged(const Queue& queue, const Queue& given, uint64_t mask) {
   Queue to = queue;
+  // A queue has one default for memory, so a new one replaces the old one.
+  if (((mask & bit_of(QueueChange::default_memory_per_cpu_mb)) != 0 &&
+       given.default_memory_per_cpu_mb != 0) ||
+      ((mask & bit_of(QueueChange::default_memory_mb)) != 0 && given.default_memory_mb != 0) ||
+      ((mask & bit_of(QueueChange::all_memory)) != 0 && given.all_memory)) {
+    to.default_memory_per_cpu_mb = to.default_memory_mb = 0;
+    to.all_memory = false;
+  }
 #define XCE_TAKE(member) \
   if (mask & bit_of(QueueChange::member)) to.member = given.member;
   XCE_QUEUE_CHANGES(XCE_TAKE)

@@ -137,26 +137,65 @@ TEST_F(JobLimits, AMovedJobGetsMoreCpusButARunningOneDoesNot) {
 
 class MemoryRules : public JobLimits {
  protected:
+  using Memory = std::tuple<uint32_t, uint64_t, bool>;  // per CPU, per host, all
+
   MemoryRules() : JobLimits(since(kVersion08)) {}
+
+  // Changes only the settings that are not 0, and returns the refusal.
+  std::string set_default(const std::string& name, const Memory& memory) {
+    QueueControl control{QueueAction::kUpdate};
+    Queue& queue = control.queue;
+    queue.name = name;
+    std::tie(queue.default_memory_per_cpu_mb, queue.default_memory_mb, queue.all_memory) = memory;
+    set_changes(
+        (queue.default_memory_per_cpu_mb != 0 ? bit_of(QueueChange::default_memory_per_cpu_mb)
+                                              : 0) |
+            (queue.default_memory_mb != 0 ? bit_of(QueueChange::default_memory_mb) : 0) |
+            (queue.all_memory ? bit_of(QueueChange::all_memory) : 0),
+        &control);
+    return run(root(), control).message.code();
+  }
+  Memory memory_of(const JobSpec& request) {
+    const JobSpec spec = admitted(request);
+    return {spec.options->memory_per_cpu_mb, spec.memory_mb, spec.options->all_memory};
+  }
 };
 
-TEST_F(MemoryRules, TheMostSpecificDefaultApplies) {
-  const auto job_in = [this](const char* name, uint32_t per_cpu_mb, uint32_t per_host_mb) {
-    QueueControl create{QueueAction::kCreate};
-    create.queue.name = name;
-    create.queue.default_memory_per_cpu_mb = per_cpu_mb;
-    create.queue.default_memory_mb = per_host_mb;
-    create.queue.all_memory = true;
-    EXPECT_EQ(run(root(), create).status, 0);
-    const JobSpec spec = admitted(in_queue(name));
-    return std::tuple(spec.options->memory_per_cpu_mb, spec.memory_mb, spec.options->all_memory);
-  };
-  EXPECT_EQ(job_in("per-cpu", 10, 20), std::tuple(10U, uint64_t{0}, false));
-  EXPECT_EQ(job_in("per-host", 0, 20), std::tuple(0U, uint64_t{20}, false));
-  EXPECT_EQ(job_in("all", 0, 0), std::tuple(0U, uint64_t{0}, true));
-  JobSpec own = in_queue("all");
-  own.memory_mb = 5;
-  EXPECT_FALSE(admitted(own).options->all_memory);
+TEST_F(MemoryRules, ANewDefaultReplacesTheOldOne) {
+  for (const Memory& memory : {Memory(10, 0, false), Memory(0, 20, false), Memory(0, 0, true),
+                               Memory(30, 0, false), Memory(0, 0, true)}) {
+    ASSERT_EQ(set_default("gpu", memory), "");
+    EXPECT_EQ(memory_of(in_queue("gpu")), memory);
+  }
+  EXPECT_EQ(memory_of(per_cpu(5, in_queue("gpu"))), Memory(5, 0, false));
+  EXPECT_EQ(set_default("gpu", {10, 20, false}), "several_memory_defaults");
+}
+
+TEST_F(MemoryRules, WithoutADefaultAJobGetsTheMaximumPerCpu) {
+  EXPECT_EQ(memory_of(in_queue("small")), Memory(1000, 0, false));
+  EXPECT_EQ(memory_of(in_queue("gpu")), Memory(0, 0, false));
+}
+
+TEST_F(MemoryRules, SeveralQueuesGiveTheSmallestDefaultWithinEachMaximum) {
+  const JobSpec in_both = with([](JobOptions& to) { to.queues = {"gpu", "small"}; }, in_queue(""));
+  ASSERT_EQ(set_default("gpu", {0, 0, true}), "");
+  EXPECT_EQ(memory_of(in_both), Memory(1000, 0, false));
+  ASSERT_EQ(set_default("small", {0, 2500, false}), "");
+  EXPECT_EQ(memory_of(in_both), Memory(0, 2500, false));
+  EXPECT_EQ(admitted(in_both).cpus, 3U);
+}
+
+TEST_F(MemoryRules, EachPartGetsTheDefaultOfItsQueue) {
+  ASSERT_EQ(set_default("gpu", {0, 20, false}), "");
+  for (const std::string second : {"gpu", "small"}) {
+    std::vector<JobPart> parts(2);
+    parts[0].queue = "gpu";
+    parts[1].queue = second;
+    const JobSpec spec = admitted(with([&](JobOptions& options) { options.parts = parts; }));
+    ASSERT_EQ(spec.options->parts.size(), 2U);
+    EXPECT_EQ(spec.options->parts[0].memory_mb, 20U);
+    EXPECT_EQ(spec.options->parts[1].memory_per_cpu_mb, second == "small" ? 1000U : 0U);
+  }
 }
 
 TEST_F(MemoryRules, OnlyAllOfItsQueuesRelaxTheMemoryRulesOfAJob) {

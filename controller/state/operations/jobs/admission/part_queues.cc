@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "controller/state/operations/jobs/admission/queue_memory.h"
 #include "controller/state/operations/jobs/attempts/recovery.h"
 #include "controller/state/tables/tables.h"
 #include "model/accounting/budget.h"
@@ -135,6 +136,7 @@ Result admit_to_part_queues(const Tables& tables, const Admission& admission, Jo
   const auto find = [&](const std::string& name) { return find_queue_or_default(tables, name); };
   if (const CodedText why = fit::settle_part_queues(find, &spec); !why.empty()) return refuse(why);
   if (!fit::has_part_queues(spec)) return admit_to_queue(tables, admission, spec);
+  add_default_memory_of_part_queues(tables, spec);
   if (Result r = choose_counting_queue(tables, spec); r.status) return r;
   const JobSpec asked = spec;
   if (Result r = admit_to_queue(tables, admission, spec); r.status) return r;

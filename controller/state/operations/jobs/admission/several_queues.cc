@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_join.h"
 #include "controller/state/operations/jobs/admission/memory_per_cpu.h"
+#include "controller/state/operations/jobs/admission/queue_memory.h"
 #include "controller/state/operations/jobs/attempts/recovery.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/queues.h"
@@ -98,6 +99,26 @@ const Queue* queue_with_least_memory(const Tables& tables, const std::vector<Job
   return differ ? least : nullptr;
 }
 
+// For a job that names no memory, and has got a default per host in some of its queues: requests the
+// smallest default per CPU, or else the smallest per host. Returns false for any other job.
+bool request_smallest_default(const std::vector<JobSpec>& settled, JobSpec& spec) {
+  const auto is_per_host = [](const JobSpec& one) {
+    return one.memory_mb != 0 || one.options->all_memory;
+  };
+  if (names_memory(spec) || std::none_of(settled.begin(), settled.end(), is_per_host)) return false;
+  JobOptions options = spec.options;
+  uint32_t per_host_mb = 0;
+  for (const JobSpec& one : settled) {
+    options.memory_per_cpu_mb =
+        smaller_limit(options.memory_per_cpu_mb, one.options->memory_per_cpu_mb);
+    per_host_mb = smaller_limit(per_host_mb, static_cast<uint32_t>(one.memory_mb));
+  }
+  if (options.memory_per_cpu_mb == 0) spec.memory_mb = per_host_mb;
+  options.all_memory = (options.memory_per_cpu_mb | per_host_mb) == 0;
+  spec.options = std::move(options);
+  return true;
+}
+
 // One request for all queues. `settled` has that for each of them.
 JobSpec merged(const Tables& tables, const JobSpec& asked, const std::vector<JobSpec>& settled,
                bool is_new) {
@@ -141,6 +162,7 @@ Result admit_to_queues(const Tables& tables, const Admission& admission, JobSpec
     if (first_refusal.status == 0) first_refusal = std::move(result);
   }
   if (settled.empty()) return first_refusal;
+  if (request_smallest_default(settled, spec)) return admit_to_queues(tables, admission, spec);
   // The job has one request for all queues, so it gets the CPUs that the strictest one requires.
   if (const Queue* const strictest = queue_with_least_memory(tables, settled)) {
     JobSpec raised = spec;
