@@ -105,15 +105,19 @@ class LocalPool:
     # Faults.
 
     def set_fault(self, action: str, fault: str) -> None:
-        (self.folder / "new").write_text(fault)
-        (self.folder / "new").rename(self.folder / f"{action}.fault")
+        self._replace(f"{action}.fault", fault)
 
     def clear_faults(self) -> None:
         for path in self.folder.glob("*.fault"):
             path.unlink()
 
     def set_capacity(self, instances: int) -> None:
-        (self.folder / "capacity").write_text(str(instances))
+        self._replace("capacity", str(instances))
+
+    def _replace(self, name: str, text: str) -> None:
+        """A running call must never see an empty file, which means no fault and no limit."""
+        (self.folder / "new").write_text(text)
+        (self.folder / "new").rename(self.folder / name)
 
     def send_notice(self, host: str, reason: str) -> None:
         """Does what a watcher on the host does, with the host's own credential."""
