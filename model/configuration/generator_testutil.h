@@ -115,8 +115,6 @@ class ConfigGenerator {
     made.name = name;
     made.preempts.resize(std::min(made.preempts.size(), so_far.qos.size()));
     for (size_t i = 0; i < made.preempts.size(); ++i) made.preempts[i] = so_far.qos[i].name;
-    if (made.default_memory_per_cpu_mb != 0) made.default_memory_mb = 0;
-    if ((made.default_memory_per_cpu_mb | made.default_memory_mb) != 0) made.all_memory = false;
     made.min_run_s %= 1'000'000;
     restrict_quota(&made.all);
     restrict_quota(&made.each_user);
@@ -139,6 +137,8 @@ class ConfigGenerator {
     made.preempt_notice_s %= 600;
     if (made.max_memory_per_cpu_mb != 0)
       made.default_memory_per_cpu_mb %= made.max_memory_per_cpu_mb;
+    if (made.default_memory_per_cpu_mb != 0) made.default_memory_mb = 0;
+    if ((made.default_memory_per_cpu_mb | made.default_memory_mb) != 0) made.all_memory = false;
     made.min_run_s %= 1'000'000;
     made.idle_gpu_end_s %= 1'000'000;
     made.idle_gpu_warn_s %= made.idle_gpu_end_s != 0 ? made.idle_gpu_end_s : 1'000'000;
