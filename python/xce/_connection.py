@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import math
 import os
+import tempfile
 import time
 from collections.abc import Iterator, Sequence
 from typing import Any
@@ -143,7 +144,8 @@ class Connection:
         """Yields a job's output from its host, until there is none within `wait_ms`."""
         request = {"id": job_id, "stream": stream, "wait_ms": wait_ms}
         while True:
-            with open(os.memfd_create("output"), "rb", buffering=0) as file:
+            # Not os.memfd_create, which conda's Python lacks.
+            with tempfile.TemporaryFile(buffering=0) as file:
                 piece = self.call(
                     "joboutput", patience_s, offset=offset, fd=file.fileno(), **request
                 )
