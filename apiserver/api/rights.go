@@ -17,6 +17,9 @@ const (
 	monitoringPatience = time.Second
 	// A stream ends after this number of consecutive failed lookups while there is a primary.
 	maxFailedLookups = 3
+	// For a call to a service or a stream of the tunnel.
+	waitForRights      = time.Second // if older ones are known
+	waitForFirstRights = 5 * time.Second
 )
 
 var (
@@ -71,6 +74,49 @@ func (s *Server) withRights(ctx context.Context, op *huma.Operation) (context.Co
 		return ctx, unauthorized(ctx, errRevoked.Error())
 	}
 	return model.WithRights(ctx, rights), nil
+}
+
+// lostAccess says why a person may start no call to a service and no stream of the tunnel, or nil.
+func (s *Server) lostAccess(ctx context.Context, person *model.Person) *Problem {
+	rights, err := s.recentRights(ctx, person)
+	if rights == nil {
+		return problemOf(ctx, err, true)
+	}
+	if rights.Token == model.TokenRevoked {
+		return unauthorized(ctx, errRevoked.Error())
+	}
+	return nil
+}
+
+// recentRights renews an answer before it expires, so steady requests do not wait for the
+// controllers. While these do not answer, their last answer holds.
+func (s *Server) recentRights(ctx context.Context, person *model.Person) (*model.Rights, error) {
+	last, age := s.rights.lastWithAge(person)
+	if last == nil {
+		ctx, cancel := context.WithTimeout(ctx, waitForFirstRights)
+		defer cancel()
+		rights, err := s.rights.get(ctx, person, true)
+		if rights == nil && ctx.Err() != nil {
+			err = model.NotReady("the controllers do not answer, so a new token cannot be checked",
+				time.Second)
+		}
+		return rights, err
+	}
+	if age < s.rights.freshFor/2 {
+		return last, nil
+	}
+	lookup := s.rights.renew(person)
+	if age < s.rights.freshFor || !s.backend.Connection().Ready {
+		return last, nil
+	}
+	select {
+	case <-lookup.done:
+		if lookup.err == nil || isBlocked(lookup.err) {
+			return lookup.rights, lookup.err
+		}
+	case <-time.After(time.Until(lookup.began.Add(waitForRights))):
+	}
+	return last, nil
 }
 
 // rightsChange has either new rights, or the reason to end a request.

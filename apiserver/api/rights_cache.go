@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	rightsFreshFor   = time.Second
+	rightsFreshFor   = time.Second // libxce/client/revocation.h waits this long
 	maxCachedTokens  = 8192
 	maxTokenListings = 4           // in progress
 	listTokenEvery   = time.Minute // while it stays unlisted
@@ -43,6 +43,7 @@ type rightsEntry struct {
 }
 
 type rightsLookup struct {
+	began  time.Time
 	done   chan struct{}
 	rights *model.Rights
 	err    error
@@ -81,19 +82,34 @@ func (c *rightsCache) get(
 		defer c.mu.Unlock()
 		return entry.last, nil
 	}
-	lookup := entry.lookups[forChange]
-	if lookup == nil {
-		lookup = &rightsLookup{done: make(chan struct{})}
-		entry.lookups[forChange] = lookup
-		go c.run(lookup, entry, person, forChange)
-	}
+	asked := time.Now()
+	lookup := c.lookUp(entry, person, forChange)
 	c.mu.Unlock()
 	select {
 	case <-lookup.done:
+		if lookup.err == nil && asked.Sub(lookup.began) > c.freshFor { // it may predate a revocation
+			return c.get(ctx, person, forChange)
+		}
 		return lookup.rights, lookup.err
 	case <-ctx.Done():
 		return nil, model.ClientLeft(ctx)
 	}
+}
+
+// renew returns the lookup in progress for a person who is known, and starts one if there is none.
+func (c *rightsCache) renew(person *model.Person) *rightsLookup {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.lookUp(c.entryOf(person), person, false)
+}
+
+// lookUp runs under the lock.
+func (c *rightsCache) lookUp(entry *rightsEntry, person *model.Person, forChange bool) *rightsLookup {
+	if entry.lookups[forChange] == nil {
+		entry.lookups[forChange] = &rightsLookup{began: time.Now(), done: make(chan struct{})}
+		go c.run(entry.lookups[forChange], entry, person, forChange)
+	}
+	return entry.lookups[forChange]
 }
 
 // expire makes the next requests of a user ask again; "": of all users.
@@ -130,7 +146,7 @@ func (c *rightsCache) entryOf(person *model.Person) *rightsEntry {
 func (c *rightsCache) run(
 	lookup *rightsLookup, entry *rightsEntry, person *model.Person, forChange bool,
 ) {
-	began := time.Now()
+	began := lookup.began
 	lookup.rights, lookup.err = c.ask(person, forChange)
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -18,11 +18,8 @@ import (
 // such a name never reaches the REST interface or the dashboard, and no other reaches a service.
 
 const (
-	maxServiceCallsEach = 1024            // in progress, of one user
-	recheckCallEvery    = time.Second     // whether its caller may still make it
-	rightsUsableFor     = 3 * time.Second // while newer ones are looked up
-	waitForRights       = time.Second     // if older ones are known
-	waitForFirstRights  = 5 * time.Second
+	maxServiceCallsEach = 1024        // in progress, of one user
+	recheckCallEvery    = time.Second // whether its caller may still make it
 )
 
 // serviceCalls is the state of the requests to services.
@@ -159,14 +156,7 @@ func (s *Server) serviceCaller(ctx context.Context, token string) (*model.Person
 	if person.Role < model.User {
 		return nil, newProblem(http.StatusForbidden, "E_XCE_PERM", "a viewer token cannot call a service", "")
 	}
-	rights, err := s.recentRights(ctx, person)
-	if rights == nil {
-		return nil, problemOf(ctx, err, true)
-	}
-	if rights.Token == model.TokenRevoked {
-		return nil, unauthorized(ctx, errRevoked.Error())
-	}
-	return person, nil
+	return person, s.lostAccess(ctx, person)
 }
 
 func (c *serviceCalls) verify(verifier Verifier, token string) (*model.Person, error) {
@@ -186,29 +176,4 @@ func (c *serviceCalls) verify(verifier Verifier, token string) (*model.Person, e
 		c.verified[token] = person
 	}
 	return person, err
-}
-
-// recentRights does not keep steady requests waiting for the controllers. While these do not answer,
-// no token can be revoked, so their last answer holds.
-func (s *Server) recentRights(ctx context.Context, person *model.Person) (*model.Rights, error) {
-	last, age := s.rights.lastWithAge(person)
-	if age < s.rights.freshFor {
-		return last, nil
-	}
-	patience := waitForRights
-	if last == nil {
-		patience = waitForFirstRights
-	} else if age < rightsUsableFor || !s.backend.Connection().Ready {
-		patience = 0
-	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	rights, err := s.rights.get(ctx, person, last == nil)
-	if err != nil && !isBlocked(err) {
-		rights = last
-	}
-	if rights == nil && ctx.Err() != nil {
-		err = model.NotReady("the controllers do not answer, so a new token cannot be checked", time.Second)
-	}
-	return rights, err
 }

@@ -68,6 +68,7 @@ func (s *Server) serveTunnel(ctx context.Context, socket *websocket.Conn) {
 			}
 		}
 	}()
-	s.options.Tunnel.Serve(ctx, websocket.NetConn(ctx, socket, websocket.MessageBinary),
-		model.PersonOf(ctx))
+	person := model.PersonOf(ctx)
+	s.options.Tunnel.Serve(ctx, websocket.NetConn(ctx, socket, websocket.MessageBinary), person,
+		func() bool { return s.lostAccess(ctx, person) == nil })
 }

@@ -56,8 +56,9 @@ func (r *Relay) Streams() int {
 	return r.quotas.streams
 }
 
-// Serve runs a session until the connection or the context ends, and then ends its streams.
-func (r *Relay) Serve(ctx context.Context, conn net.Conn, person *model.Person) {
+// Serve runs a session until the connection or the context ends, and then ends its streams. It also
+// ends if hasAccess is false when a stream is opened.
+func (r *Relay) Serve(ctx context.Context, conn net.Conn, person *model.Person, hasAccess func() bool) {
 	session, _ := yamux.Server(conn, SessionConfig(windowBytes, clientSilence)) // a valid config
 	own, leave := r.quotas.enter(person.User)
 	defer leave()
@@ -68,7 +69,7 @@ func (r *Relay) Serve(ctx context.Context, conn net.Conn, person *model.Person) 
 	context.AfterFunc(ctx, func() { _ = session.Close() })
 	for {
 		stream, err := session.AcceptStream()
-		if err != nil {
+		if err != nil || !hasAccess() {
 			return
 		}
 		giveBack, refusal := r.quotas.take(own)

@@ -49,6 +49,7 @@ type site struct {
 	t          *testing.T
 	controller *echoServer
 	noPrimary  atomic.Bool
+	revoked    atomic.Bool
 }
 
 func newSite(t *testing.T, limits Limits) *site {
@@ -65,7 +66,7 @@ func newSite(t *testing.T, limits Limits) *site {
 
 func (s *site) session(ctx context.Context, user string) *yamux.Session {
 	near, far := net.Pipe()
-	go s.Serve(ctx, far, &model.Person{User: user})
+	go s.Serve(ctx, far, &model.Person{User: user}, func() bool { return !s.revoked.Load() })
 	session, err := yamux.Client(near, SessionConfig(windowBytes, time.Minute))
 	require.NoError(s.t, err)
 	return session
@@ -151,6 +152,21 @@ func TestLimitsAUsersBytesPerSecond(t *testing.T) {
 	_, err = io.CopyN(io.Discard, stream, int64(len(data)))
 	require.NoError(t, err)
 	require.Greater(t, time.Since(began), 450*time.Millisecond) // 600 KiB, less the burst
+}
+
+func TestAnOpenSessionStartsNoStreamAfterARevocation(t *testing.T) {
+	s := newSite(t, generous)
+	session := s.session(t.Context(), "ann")
+	_, err := s.open(session, "controller "+s.controller.address)
+	require.NoError(t, err)
+	s.revoked.Store(true)
+	if stream, err := session.Open(); err == nil {
+		_, _ = io.WriteString(stream, "controller "+s.controller.address+"\n")
+		_, err = ReadLine(stream, MaxRequestBytes)
+		require.Error(t, err)
+	}
+	<-session.CloseChan()
+	require.EqualValues(t, 1, s.controller.callers.Load())
 }
 
 func TestTheEndOfASessionClosesItsConnections(t *testing.T) {

@@ -438,6 +438,13 @@ bool Gateway::take_hello(Connection* connection, Request* request, const Identit
     connection->open(std::make_shared<const Identity>(hello));
     connection->recipient = {hello.role, request->release};
     if (first) greeted(connection);
+    if (const net::CertIdentity* const shown = connection->certificate();
+        shown != nullptr && !shown->token_id.empty()) {
+      ApiToken& token = request->what.emplace<ApiToken>();
+      token.user = shown->name;
+      token.id = shown->token_id;
+      token.issued_ms = shown->token_issued_s * 1000;
+    }
     return true;
   }
   refuse(connection, request->seq, std::move(wrong));

@@ -46,6 +46,7 @@ void Connections::open(const Request& hello) {
   connection.client = hello.client;
   connection.session = session;
   connection.load = hello.load;
+  if (const auto* const token = std::get_if<ApiToken>(&hello.what)) connection.token = *token;
   if (!hello.who->instance_key.empty()) with_credential_.emplace(hello.who->name, hello.conn);
   if (hello.who->role == Role::kScheduler && hello.release != 0 && hello.release < own_version())
     older_schedulers_[hello.conn] = {hello.who->name, hello.release, session};
@@ -118,8 +119,19 @@ void Connections::end_pushes_of_instance(const std::string& host) {
 }
 
 bool Connections::close_if_revoked(const Request& request) {
-  if (!state::is_revoked(state_->certificates(), request.who->serial)) return false;
-  const CodedText why = code::kCertificateWasRevoked(request.who->serial);
+  const ApiToken* token =
+      request.ask == OpCode::kHello ? std::get_if<ApiToken>(&request.what) : nullptr;
+  if (request.who->voucher == Role::kApiserver) {
+    const ConnectionInfo* const connection = find(request.conn);
+    if (connection != nullptr && connection->token) token = &*connection->token;
+  }
+  CodedText why;
+  if (state::is_revoked(state_->certificates(), request.who->serial))
+    why = code::kCertificateWasRevoked(request.who->serial);
+  else if (token != nullptr && state::state_of(state_->tokens(), *token) == TokenState::kRevoked)
+    why = code::kTokenWasRevoked();
+  else
+    return false;
   replies_->fail(request, why);
   replies_->post(CloseConn{request.conn, /*flush=*/true, why.text()});
   return true;

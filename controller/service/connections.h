@@ -43,6 +43,7 @@ struct ConnectionInfo {
   std::shared_ptr<const Identity> subscriber;
   std::shared_ptr<const Viewer> restriction;
   bool sees_private_fields = false;
+  std::optional<ApiToken> token;  // for which its certificate was issued; a hello's `what` has it
 };
 
 struct OlderScheduler {
@@ -79,7 +80,8 @@ class Connections {
   void reset_joins();
   // A host was removed: ends the subscriptions of everyone who relies on a credential for it.
   void end_pushes_of_instance(const std::string& host);
-  // Refuses the request and closes its connection if the log has revoked its certificate.
+  // Refuses the request and closes its connection if the log has revoked its certificate, or the
+  // token for which that was issued.
   bool close_if_revoked(const Request& request);
   // The same for all connections.
   void close_revoked();

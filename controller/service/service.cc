@@ -393,9 +393,11 @@ void pass_jobs(const Entry& entry) {
       pass_armed_crash_point(absl::StrCat("apply.job.", job->name).c_str());
 }
 
-bool records_certificates(const Entry& entry) {
+bool may_revoke(const Entry& entry) {
   return std::any_of(entry.commands.begin(), entry.commands.end(), [](const Command& command) {
-    return std::holds_alternative<CertificateControl>(command.op);
+    const auto* const tokens = std::get_if<TokenControl>(&command.op);
+    return std::holds_alternative<CertificateControl>(command.op) ||
+           (tokens != nullptr && tokens->action >= TokenAction::kRevoke);
   });
 }
 
@@ -429,7 +431,7 @@ void Service::apply(Index index, std::string_view bytes, bool skip) {
   if (serving()) hosts_.on_applied(*entry, applied, time_.now_ms());
   if (!serving()) time_.on_new_entry(entry->time_ms, begin_us / 1000);
   connections_.follow_rights();
-  has_new_certificates_ = has_new_certificates_ || records_certificates(*entry);
+  has_revocations_ = has_revocations_ || may_revoke(*entry);
   const bool archives_many = applied.departed.size() > kEventsPerPiece;
   if (archives_many) keep_alive();
   record(index, *std::move(entry), bytes.size(), &applied, begin_us);
@@ -476,7 +478,7 @@ void Service::restored() {
   writer_.set_applied({});
   refuse_queued();
   connections_.reset_joins();
-  has_new_certificates_ = true;
+  has_revocations_ = true;
   hub_.restored(state_->applied());
   tell_holders();
 }
@@ -574,7 +576,7 @@ void Service::tick() {
   check_alarms_.on_own_check(options_.node_id, first_failed_check());
   replica_->report_alarms(alarms_.list());
   connections_.announce_members();
-  if (std::exchange(has_new_certificates_, false)) connections_.close_revoked();
+  if (std::exchange(has_revocations_, false)) connections_.close_revoked();
   time_.compare_clocks();
   writer_.update_common_version();
   if (writer_.awaits_version()) return;

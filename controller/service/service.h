@@ -169,7 +169,7 @@ class Service {
   std::optional<StateDigest> digest_;
   bool loading_ = false;
   bool replayed_ = false;  // and tell_holders() is still to be called
-  bool has_new_certificates_ = false;  // and the connections are still to be checked
+  bool has_revocations_ = false;  // and the connections are still to be checked
   FairQueue<Waiting> queue_;
   Alarms alarms_{options_.node_id};
   CheckAlarms check_alarms_{&alarms_};

@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/client/ops.h"
+#include "libxce/client/revocation.h"
 #include "model/codes/client.h"
 #include "model/codes/old_texts.h"
 #include "model/codes/steps.h"
@@ -194,10 +195,14 @@ int write(xcecli_ctx_t ctx, const Op& op, Result* result) {
   if (ctx == nullptr) return -EINVAL;
   if (const auto* spec = std::get_if<JobSpec>(&op))
     return submit_job(ctx, with_tags_of_process(ctx, *spec), result);
-  return call(
+  const int rc = call(
       ctx, std::holds_alternative<Notify>(op) ? Category::kFireAndForget : Category::kWrite,
       [&](OpBuilder to) { wire::write_op(op, to); },
       [&](Reply reply) { return take_result(op, reply, result); });
+  if (rc < 0) return rc;
+  if (const auto* control = std::get_if<TokenControl>(&op)) await_revocation(*control);
+  if (const auto* change = std::get_if<ConfigChange>(&op)) await_revocation(*change);
+  return rc;
 }
 
 int jobs(xcecli_ctx_t ctx, const JobFilter& filter, JobPage* out, bool stale_ok) {

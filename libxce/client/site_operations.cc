@@ -11,6 +11,7 @@
 #include "libxce/client/access.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
+#include "libxce/client/revocation.h"
 #include "libxce/client/services.h"
 #include "model/codes/client.h"
 #include "model/codes/service.h"
@@ -113,6 +114,7 @@ int change_configuration(xcecli_ctx_t ctx, const ConfigChange& change, uint32_t*
   op.encode = [&change](wire::Op::Builder to) { wire::write_op(change, to); };
   const int rc = ctx->run(&op);
   *refused_item = op.refused_item;
+  if (rc >= 0) await_revocation(change);
   return rc;
 }
 

@@ -217,9 +217,11 @@ absl::StatusOr<std::string> pki_vouch(const TlsFiles& daemon, const CertIdentity
   const absl::StatusOr<PemPair> pair = read_key_pair({daemon.cert, daemon.key});
   if (!pair.ok()) return absl::NotFoundError(pair.status().message());
   const Chain signers = parse_chain(pair->certificate);
-  ASSIGN_OR_RETURN(const std::string proxy,
-                   sign_proxy(signers[0].get(), parse_private_key(pair->key).get(), key.get(),
-                              StrCat(user.name, "/", user.uid, "/", user.gid), life_s));
+  std::string name = StrCat(user.name, "/", user.uid, "/", user.gid);
+  if (!user.token_id.empty()) absl::StrAppend(&name, " ", user.token_issued_s, " ", user.token_id);
+  ASSIGN_OR_RETURN(
+      const std::string proxy,
+      sign_proxy(signers[0].get(), parse_private_key(pair->key).get(), key.get(), name, life_s));
   return proxy + pem_of(signers);
 }
 

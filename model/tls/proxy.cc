@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
@@ -59,10 +60,19 @@ absl::StatusOr<CertIdentity> host_of(const X509* own, const X509* credential) {
   return host;
 }
 
+// The common name is "NAME/UID/GID". An API server adds " ISSUED ID" of the user's token.
 absl::StatusOr<CertIdentity> user_of(const X509* proxy, const CertIdentity& voucher) {
-  const auto [name, ids] = name_parts(proxy);
+  const auto [name, rest] = name_parts(proxy);
+  const std::vector<std::string> words = absl::StrSplit(rest, ' ');
   ASSIGN_OR_RETURN(CertIdentity user,
-                   parse_cert_uris({cert_uris({Role::kUser, name})[0], "xce:ids/" + ids}));
+                   parse_cert_uris({cert_uris({Role::kUser, name})[0], "xce:ids/" + words[0]}));
+  if (words.size() > 1) {
+    if (words.size() != 3 || !absl::SimpleAtoi(words[1], &user.token_issued_s) ||
+        user.token_issued_s < 0 || user.token_issued_s > INT64_MAX / 1000 ||
+        !valid_cert_name(words[2]))
+      return InvalidArgumentError("the user certificate names an invalid token");
+    user.token_id = words[2];
+  }
   user.voucher = voucher.role;
   user.voucher_name = voucher.name;
   user.instance_key = voucher.instance_key;

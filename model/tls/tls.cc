@@ -186,7 +186,10 @@ absl::Status use_key(SSL_CTX* ctx, const TlsFiles& files) {
 // What stat tells of the files; changes when one of them is replaced or written.
 std::string state_of(const TlsFiles& files) {
   std::string out;
-  for (const std::string& path : {files.ca, files.cert, files.key, crl_path(files)}) {
+  // Each login has a new socket, and needs a certificate for its own token.
+  const std::string login = tunnel_folder_of(files);
+  const std::string cert = login.empty() ? files.cert : login + "/socket";
+  for (const std::string& path : {files.ca, cert, files.key, crl_path(files)}) {
     struct stat st;
     if (stat(path.c_str(), &st) != 0)
       absl::StrAppend(&out, "error ", errno, ";");
@@ -426,7 +429,7 @@ void TlsCredentials::Shared::look() {
     lock.unlock();
     auto fresh = load_anew(had_crl);
     lock.lock();
-    state = now;
+    if (fresh.ok() || tunnel_folder_of(files).empty()) state = now;  // an API server may come back
     if (fresh.ok()) {
       (*fresh)->ahead_s_ = context->ahead_s_.load();
       context = *std::move(fresh);

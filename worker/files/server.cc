@@ -25,7 +25,7 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr int kIdleMs = 60'000;
-constexpr std::chrono::hours kLifetime(1);
+constexpr std::chrono::seconds kReadsFor(10);
 constexpr int kFirstLookMs = 2, kLookAgainMs = 20, kLongestPauseMs = 200;
 
 struct Piece {
@@ -197,13 +197,22 @@ class Server {
 
 }  // namespace
 
+// The controllers grant one copy, one upload, or reads for a short time. Anything further needs a
+// new stream, which a blocked user or a revoked token does not get.
 void serve(Channel* channel, const ServerSettings& settings) {
   Server server(channel, settings);
   channel->end_with(settings.worker_fd);
-  for (const auto end = steady_clock::now() + kLifetime; steady_clock::now() < end;) {
+  const auto end_of_reads = steady_clock::now() + kReadsFor;
+  std::set<Kind> served;
+  while (served.count(Kind::kPack) + served.count(Kind::kUnpack) + served.count(Kind::kCopy) == 0) {
     channel->set_patience_ms(kIdleMs);
     const absl::StatusOr<Channel::Frame> request = channel->receive();
     if (!request.ok()) return;
+    const bool is_first = served.empty(), is_new = served.insert(request->kind).second;
+    const bool is_transfer = request->kind == Kind::kPack || request->kind == Kind::kUnpack;
+    const bool is_granted =
+        request->kind == Kind::kRead ? steady_clock::now() < end_of_reads : is_new && !is_transfer;
+    if (!is_first && !is_granted) return;
     channel->set_patience_ms(10 * kIdleMs);  // the other end may be listing a large directory
     const absl::Status status = server.handle(request->kind, Fields::decode(request->bytes));
     if (!status.ok()) return channel->fail(status);

@@ -76,14 +76,14 @@ class HostCredentials : public ::testing::Test {
 
   // ---- clients
 
-  ConnId connect(const net::CertIdentity& certificate) {
+  ConnId connect(const net::CertIdentity& certificate, What hello = {}) {
     Identity who;
     who.role = certificate.role;
     if (who.role != Role::kUser) who.name = certificate.name;
     EXPECT_EQ(apply_certificate(certificate, &who).text(), "");
     const ConnId conn = clients_.size() + 1;
     clients_[conn] = std::make_shared<const Identity>(who);
-    call(conn, OpCode::kHello, {});
+    call(conn, OpCode::kHello, std::move(hello));
     return conn;
   }
   // Returns the request's number.
@@ -323,6 +323,24 @@ TEST_F(HostCredentials, ARevocationInTheLogClosesAndRefusesTheConnectionsOfItsCe
   EXPECT_EQ(closed_.count(later), 1U);
   const Answer listed = call(root_, OpCode::kCertificateList, {});
   EXPECT_EQ(std::get<std::vector<CertificateRecord>>(listed.body).at(0).name, "n7");
+}
+
+TEST_F(HostCredentials, ARevokedTokenClosesAndRefusesTheConnectionsOfItsCertificates) {
+  const net::CertIdentity ann{Role::kUser, "ann", true, 7, 7, Role::kApiserver, "api"};
+  ApiToken token;
+  token.user = "ann";
+  token.id = "01";
+  const ConnId idle = connect(ann, token);
+  EXPECT_EQ(answers_.at(seq_).status, 0);
+  const TokenControl revocation{TokenAction::kRevokeAll, token};
+  ASSERT_EQ(call(root_, OpCode::kTokenCtrl, Op(revocation)).status, 0);
+  pass(10);
+  EXPECT_EQ(closed_, std::set<ConnId>{idle});
+  const ConnId later = connect(ann, token);
+  EXPECT_EQ(answers_.at(seq_).message.code(), "token_was_revoked");
+  EXPECT_EQ(closed_.count(later), 1U);
+  token.issued_ms = INT64_MAX / 2;
+  EXPECT_EQ(closed_.count(connect(ann, token)), 0U);
 }
 
 }  // namespace
