@@ -24,6 +24,10 @@ const (
 	acceptWait = 100 * time.Millisecond // after a lack of descriptors
 )
 
+// farewell follows when a command closes a link, or is killed. It is invalid TLS even within the
+// longest record, so the host can tell this from a connection that was cut (worker/step/uplink.h).
+var farewell [17 << 10]byte
+
 // lane is a session that is opened again when it has ended.
 type lane struct {
 	open func() (*yamux.Session, error)
@@ -163,6 +167,9 @@ func (a *agent) join(conn *net.UnixConn) {
 	var toServer sync.WaitGroup
 	toServer.Go(func() {
 		tunnel.Pass(stream, conn, func() {})
+		if strings.HasPrefix(request, tunnel.AskLink+" ") {
+			_, _ = stream.Write(farewell[:]) // nobody reads it if the other end has closed first
+		}
 		_ = stream.Close()
 	})
 	tunnel.Pass(conn, stream, func() {})

@@ -64,6 +64,7 @@ void Uplink::lost(int error) {
   socket_.reset();
   if (begun_) {
     away_since_ms_ = dial_at_ms_ = now;
+    if (listener_ && error == EKEYREJECTED) refused_since_ms_ = now;
   } else {
     refused_since_ms_ = error == ECONNREFUSED ? std::min(refused_since_ms_, now) : INT64_MAX;
     if (!met_) next_ = next_ + 1 < addresses_.size() ? next_ + 1 : 0;

@@ -34,7 +34,8 @@ class Uplink {
   bool idle() const { return !begun_ || !(socket_->has_output() || link_.has_output()); }
   // The command does not come back: its address has refused for 5 s, it was not reached within the
   // first minute, or its machine has been silent for patience_ms since. One outside the cluster
-  // is gone after stream::kOutsidePatienceMs without a connection.
+  // is gone after stream::kOutsidePatienceMs without a connection, or 5 s after its xce_tunnel has
+  // reported its exit by ending the connection with bytes that are not TLS.
   bool gone(int64_t now_ms) const;
   // Keeps the connection open until this process exits, even after this object is destroyed.
   void close_at_exit();
