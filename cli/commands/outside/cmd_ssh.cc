@@ -20,7 +20,7 @@
 namespace xce::cli {
 namespace {
 
-constexpr char kSshHostPrefix[] = "xce-";
+constexpr char kSshHostPrefix[] = "xce-job-";  // machines may well be named xce-1 or xce-login
 constexpr size_t kMaxPublicKeyBytes = 4096;
 
 // Runs the host's sshd as the user, for one connection on standard input. sshd clears the
@@ -116,7 +116,7 @@ void register_ssh(Registry* registry) {
       "ssh", "open a shell in a running job, or connect OpenSSH and editors to it",
       "  xce ssh 17                          a shell on the job's first host\n"
       "  xce ssh 17 nvidia-smi\n"
-      "  xce ssh --config >> ~/.ssh/config   then ssh, scp and VS Code know the host xce-17",
+      "  xce ssh --config >> ~/.ssh/config   then ssh, scp and VS Code know xce-job-17",
       run_ssh);
   ssh.app->add_flag("--config", options.config, "print the settings for OpenSSH");
   ssh.app->add_flag("--stdio", options.stdio,

@@ -183,14 +183,14 @@ class OutsideTest(LoggedIn):
         job = self.start_job(f"""--env 'ODD=a "b" \\"c' --env PATH={PREFIX}/bin:/usr/bin:/bin""")
         self.assertEqual(laptop.run(f"xce ssh {job}", "echo $XCE_JOB_ID"), f"{job}\n")
         laptop.run("mkdir -p .ssh; xce ssh --config >.ssh/config")
-        session = self.start(f"exec ssh xce-{job} sh")
+        session = self.start(f"exec ssh xce-job-{job} sh")
         self.assertEqual(self.exchange(session, "n=41; echo $XCE_JOB_ID $(id -un)"), f"{job} ann")
         self.assertEqual(self.exchange(session, "printenv ODD"), 'a "b" \\"c')
         break_everything()
         self.assertEqual(self.exchange(session, "echo $((n + 1))"), "42")
-        laptop.run(f"echo notes >notes; scp notes xce-{job}:")
+        laptop.run(f"echo notes >notes; scp notes xce-job-{job}:")
         self.assertEqual((HOME / "notes").read_text(), "notes\n")
-        self.assertIn("/dev/pts/", laptop.run(f"ssh -tt xce-{job} tty"))
+        self.assertIn("/dev/pts/", laptop.run(f"ssh -tt xce-job-{job} tty"))
 
     def test_a_service_is_started_and_called(self):
         (HOME / "page").write_text("served")
@@ -207,6 +207,7 @@ class OutsideTest(LoggedIn):
         shell = self.start(f"exec xce ssh {self.start_job()}")
         self.assertEqual(self.exchange(shell, "echo here"), "here")
         change()
+        self.assertIn(reason, laptop.attempt("xce jobs")[2])
         self.assertNotEqual(shell.wait(TIMEOUT_S), 0)
         self.assertIn(reason, shell.stderr.read())
 
@@ -214,6 +215,42 @@ class OutsideTest(LoggedIn):
         revoke = ["token", "revoke", "--user", "ann", self._testMethodName]
         self.assert_streams_end(lambda: cluster.xce(*revoke), "revoked")
         self.assertRegex(laptop.attempt("xce jobs")[2], f"revoked.*xce login {URL}")
+
+    def test_every_api_server_follows_a_revocation_at_once(self):
+        header = f"Authorization: Bearer {cluster.token(name='once')}"
+        calls = "".join(
+            f"curl -s -o /dev/null -w '%{{http_code}} ' --cacert {PREFIX}/web.crt -H '{header}' "
+            f"--resolve xce.test:443:{address} {URL}/api/v1/whoami;"
+            for address in world.API_SERVERS.values()
+        )
+        self.assertEqual(laptop.run(calls), "200 200 ")
+        wait_until("it is listed", lambda: "once" in cluster.xce("token", "list", "--user", "ann"))
+        laptop.run(calls)
+        cluster.xce("token", "revoke", "--user", "ann", "once")
+        self.assertEqual(laptop.run(calls), "401 401 ")
+
+    def test_a_program_follows_a_revocation_and_a_new_login(self):
+        program = """if True:
+            import sys, xce
+            client = xce.Client()
+            for line in sys.stdin:
+                try:
+                    print(bool(client.queues()), flush=True)
+                except xce.Error as error:
+                    print(error, flush=True)"""
+        laptop.run("cat >client.py", program)
+        client = self.start("exec python3 -B client.py")
+        self.assertEqual(self.exchange(client, "ask"), "True")
+        cluster.xce("token", "revoke", "--user", "ann", self._testMethodName)
+        self.assertIn("revoked", self.exchange(client, "ask"))
+        self.assertEqual(laptop.log_in(cluster.token())[0], 0)
+        wait_until("it is accepted again", lambda: self.exchange(client, "ask") == "True")
+
+    def test_a_killed_command_frees_its_allocation(self):
+        command = self.start("exec xce run --tasks 1 -- sh -c 'echo $XCE_JOB_ID; exec sleep 600'")
+        job = command.stdout.readline().strip()
+        command.kill()
+        wait_until("the job ends", lambda: cluster.json("job", job)["state"] != "RUNNING")
 
     def test_a_block_ends_streams(self):
         self.addCleanup(cluster.xce, "unblock", "ann")
