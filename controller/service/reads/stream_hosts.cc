@@ -16,6 +16,7 @@ namespace {
 
 constexpr ClusterVersion kFirstWithStreams = 8;
 constexpr size_t kMaxStreamQueues = 32;  // that one request searches
+constexpr size_t kMaxStreamTrials = 8;   // of accounts and QOS that one queue admits
 
 // Whether the user still has the rights by which the job entered its queue, which may be closed.
 bool keeps_access(const state::State& state, const StreamSearch& search, const Queue& queue) {
@@ -40,7 +41,31 @@ bool may_submit_to(const state::State& state, const StreamSearch& search, const 
   job.spec.gid = search.who.gid;
   job.spec.queue = queue.name;
   job.spec.body = std::make_shared<const JobBody>(JobBody{"", {"true"}, {}});
-  return state.try_submit(search.who, search.now_ms, &job).status != E_XCE_PERM;
+  const auto is_admitted = [&](Job trial) {
+    return state.try_submit(search.who, search.now_ms, &trial).status != E_XCE_PERM;
+  };
+  if (is_admitted(job)) return true;
+  // The job may name another of the user's accounts, or another QOS.
+  size_t trials = 0;
+  std::vector<std::string> accounts = state.viewer(search.who).accounts;
+  if (accounts.empty()) accounts.emplace_back();
+  for (const std::string& account : accounts) {
+    const AccountChain chain = account_chain(state.policies(), account, job.spec.user);
+    if (!account.empty() && (chain.empty() || chain.front()->user != job.spec.user)) continue;
+    std::vector<std::string> choices = allowed_qos(chain);
+    if (choices.empty()) choices = queue.allowed_qos;
+    choices.insert(choices.begin(), default_qos(chain));
+    for (const std::string& qos : choices) {
+      if (!refusal_at_start(queue, chain, job.spec.user, account, qos).empty()) continue;
+      if (++trials > kMaxStreamTrials) return false;
+      JobOptions options;
+      options.qos = qos;
+      job.spec.account = account;
+      job.spec.options = std::move(options);
+      if (is_admitted(job)) return true;
+    }
+  }
+  return false;
 }
 
 const Host* stream_host_in(const state::State& state, const StreamSearch& search,

@@ -232,6 +232,18 @@ class UploadTest(FilesTest):
         self.close_the_queue()
         self.refused("xce submit --upload . -- true", 1, "no host of the queues", BOB)
 
+    def test_any_account_of_the_user_opens_a_queue(self):
+        for account, default in ("lab", "--default"), ("grant", ""):
+            self.run_ok(f"xce account add {account}", "root")
+            self.addCleanup(self.run_ok, f"xce account remove {account}", "root")
+            self.run_ok(f"xce account add {account} --user {BOB} {default}", "root")
+        for account in "lab", "grant":
+            self.addCleanup(self.run_ok, f"xce account remove {account} --user {BOB}", "root")
+        self.run_ok("xce queue modify default --allow-accounts grant", "root")
+        self.addCleanup(self.run_ok, "xce queue modify default --allow-accounts all", "root")
+        self.run_ok("xce run --account grant --upload . -- true", BOB)
+        self.refused("xce submit --upload . -- true", 1, "no host of the queues")
+
 
 class CopyTest(FilesTest):
     def test_copies_both_ways_while_the_cluster_is_full(self):
