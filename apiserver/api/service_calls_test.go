@@ -35,10 +35,11 @@ type served struct {
 	allowed  []string
 	replicas []object
 	reports  []string
+	proof    string // with which every replica's shepherd answers
 }
 
 func newServed(t *testing.T) *served {
-	s := &served{allowed: []string{"bob"}}
+	s := &served{allowed: []string{"bob"}, proof: strings.Repeat("p", 16)}
 	gateway := services.New(s.list, s.report, "services.test", zap.NewNop())
 	person := func(name string, role model.Role) *model.Person { return &model.Person{User: name, Role: role} }
 	s.server = newServerWith(t, Options{Services: gateway, AnyHost: true, Verifier: tokens{
@@ -83,11 +84,18 @@ func (s *served) awaitReport(report string) {
 // addReplica listens on a port that a worker could have chosen. Its job ID counts from 1.
 func (s *served) addReplica(handler http.HandlerFunc) *httptest.Server {
 	for {
-		port := 10000 + rand.IntN(10000)
+		port := 10000 + rand.IntN(5000)
 		listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
 		if err != nil {
 			continue
 		}
+		shepherd, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port+5000))
+		if err != nil {
+			_ = listener.Close()
+			continue
+		}
+		s.t.Cleanup(func() { _ = shepherd.Close() })
+		go s.confirmPort(shepherd)
 		replica := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler}}
 		replica.Start()
 		s.t.Cleanup(replica.Close)
@@ -96,6 +104,14 @@ func (s *served) addReplica(handler http.HandlerFunc) *httptest.Server {
 				"address": "127.0.0.1", "port": port, "ready_path": "/health"})
 		})
 		return replica
+	}
+}
+
+func (s *served) confirmPort(shepherd net.Listener) {
+	for conn, err := shepherd.Accept(); err == nil; conn, err = shepherd.Accept() {
+		_, _ = io.CopyN(io.Discard, conn, 16)
+		s.with(func() { _, _ = io.WriteString(conn, s.proof) })
+		_ = conn.Close()
 	}
 }
 
@@ -123,7 +139,8 @@ func TestAServiceGetsOnlyItsCallersAndNeverTheirTokens(t *testing.T) {
 	require.Equal(t, 404, s.do("GET", "/", "", "Host", "none--ann.localhost", "Authorization", "Bearer ann").Code)
 
 	s.fake.access.set(model.Rights{Token: model.TokenRevoked}, nil)
-	require.Eventually(t, func() bool { return s.call("GET", "", "ann").Code == 401 }, time.Minute, 20*time.Millisecond)
+	time.Sleep(rightsFreshFor) // as the command that revokes does
+	require.Equal(t, 401, s.call("GET", "", "ann").Code)
 }
 
 func TestAPageOfAnotherOriginCannotUseABrowsersPassword(t *testing.T) {
@@ -166,6 +183,24 @@ func TestRequestsGoOnlyToReadyReplicasAndSurviveADeadOne(t *testing.T) {
 		require.Equal(t, "second", s.call("POST", "second", "ann").Body.String())
 	}
 	s.awaitReport("1 unready")
+}
+
+func TestNothingIsSentToAPortThatTheJobNoLongerHolds(t *testing.T) {
+	for _, proof := range []string{"", strings.Repeat("q", 16)} {
+		s := newServed(t)
+		s.addReplica(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Connection", "close")
+			if r.URL.Path != "/health" {
+				s.with(func() { _, _ = io.WriteString(w, s.proof) })
+			}
+		})
+		s.awaitReport("1 ready")
+		s.with(func() { s.proof, s.replicas[0]["phase"] = proof, "ready" })
+		answer := s.later("/", "Host", serviceHost, "Authorization", "Bearer ann")
+		s.awaitReport("1 unready")
+		s.with(func() { s.proof = strings.Repeat("p", 16) })
+		require.Equal(t, strings.Repeat("p", 16), s.comes(answer).Body.String())
+	}
 }
 
 func TestAWebSocketKeepsARetiringReplicaBusyAndEndsWithTheRightToCall(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 	"context"
 	"encoding/json"
 	"net"
-	"net/http"
 	"os"
 	"strings"
 	"sync"
@@ -35,7 +34,6 @@ type Gateway struct {
 	ownHost     string
 	log         *zap.Logger
 	wake        chan struct{}
-	transport   *http.Transport
 
 	mu        sync.RWMutex
 	services  map[string]*Service // by label
@@ -49,7 +47,7 @@ func New(ask, change Call, domain string, log *zap.Logger) *Gateway {
 		domain = localDomain
 	}
 	return &Gateway{ask: ask, change: change, domain: domain, ownHost: ownHost, log: log,
-		wake: make(chan struct{}, 1), transport: newTransport(), refreshed: make(chan struct{})}
+		wake: make(chan struct{}, 1), refreshed: make(chan struct{})}
 }
 
 // Domain returns what follows a service's label in its host name.
@@ -102,7 +100,6 @@ func signal(to chan<- struct{}) {
 
 // Run keeps the list current, and checks the replicas, until the context ends.
 func (g *Gateway) Run(ctx context.Context) {
-	defer g.transport.CloseIdleConnections()
 	for ctx.Err() == nil {
 		began := time.Now()
 		records, err := g.read(ctx)

@@ -22,11 +22,9 @@ const (
 	// UserHeader tells a replica who is calling.
 	UserHeader = "X-Xce-User"
 
-	dialTimeout     = time.Second
-	waitForReplica  = 10 * time.Second // of a request, while none is ready
-	maxIdleEach     = 256              // connections to one replica
-	maxAnswerHeader = 64 << 10
-	bufferBytes     = 32 << 10
+	dialTimeout    = time.Second
+	waitForReplica = 10 * time.Second // of a request, while none is ready
+	bufferBytes    = 32 << 10
 )
 
 var dialer = net.Dialer{Timeout: dialTimeout, Control: refuseSpecialAddress}
@@ -38,17 +36,6 @@ func refuseSpecialAddress(_, address string, _ syscall.RawConn) error {
 		err = fmt.Errorf("%s is not the address of a host", to.Addr())
 	}
 	return err
-}
-
-var checkTransport = &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true,
-	MaxResponseHeaderBytes: maxAnswerHeader}
-
-// newTransport closes idle connections before most servers do, so that a request seldom meets one
-// that is being closed.
-func newTransport() *http.Transport {
-	return &http.Transport{DialContext: dialer.DialContext, MaxIdleConnsPerHost: maxIdleEach,
-		IdleConnTimeout: 1500 * time.Millisecond, DisableCompression: true,
-		MaxResponseHeaderBytes: maxAnswerHeader}
 }
 
 type bufferPool struct{ sync.Pool }
@@ -211,10 +198,5 @@ func (b balancer) try(c *call, r *http.Request) (*http.Response, error) {
 	if r.Body != nil {
 		sent.Body = io.NopCloser(r.Body) // the next try may need it
 	}
-	answer, err := b.service.gateway.transport.RoundTrip(sent)
-	if err == nil && answer.StatusCode == http.StatusSwitchingProtocols {
-		upgraded := answer.Body
-		context.AfterFunc(ctx, func() { _ = upgraded.Close() }) // the transport has let go of it
-	}
-	return answer, err
+	return c.replica.connections.RoundTrip(sent)
 }

@@ -18,9 +18,6 @@ const (
 	checkTimeout      = 10 * time.Second // for the answer; the connection has dialTimeout
 	maxFailedChecks   = 2                // in a row
 	reportEvery       = 500 * time.Millisecond
-
-	// The range of worker/shepherd/free_port.h.
-	firstPort, lastPort = 10000, 19999
 )
 
 // Phases of a replica, as the controllers name them.
@@ -60,6 +57,9 @@ type replica struct {
 	requests atomic.Int64
 	recheck  chan struct{}
 	tell     chan struct{}
+
+	connections connections
+	checks      *http.Transport
 }
 
 func startReplica(ctx context.Context, service *Service, stated replicaRecord) *replica {
@@ -69,8 +69,13 @@ func startReplica(ctx context.Context, service *Service, stated replicaRecord) *
 	}
 	r := &replica{service: service, address: net.JoinHostPort(host, strconv.Itoa(stated.Port)),
 		recheck: make(chan struct{}, 1), tell: make(chan struct{}, 1)}
+	dial := newWitness(host, stated.Port).dial
+	r.connections.dial = func(ctx context.Context) (net.Conn, error) { return dial(ctx, "tcp", r.address) }
+	r.checks = &http.Transport{DialContext: dial, DisableKeepAlives: true,
+		MaxResponseHeaderBytes: maxAnswerHeader}
 	r.life, r.end = context.WithCancel(ctx)
 	r.stated.Store(&stated)
+	go r.connections.closeIdle(r.life)
 	go r.keepChecking()
 	go r.keepReporting()
 	return r
@@ -128,14 +133,14 @@ func (r *replica) passesCheck() bool {
 	defer cancel()
 	path := r.stated.Load().ReadyPath
 	if path == "" {
-		conn, err := dialer.DialContext(ctx, "tcp", r.address)
+		conn, err := r.connections.dial(ctx)
 		return err == nil && conn.Close() == nil
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.address+path, nil)
 	if err != nil || request.URL.Host != r.address {
 		return false
 	}
-	response, err := checkTransport.RoundTrip(request)
+	response, err := r.checks.RoundTrip(request)
 	if err != nil {
 		return false
 	}

@@ -178,10 +178,10 @@ bool Shepherd::run(bool reusable) {
   control_.reset(open((job_dir_ + "/" + kControlFifo).c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
   if (const CodedText fault = enter_cgroup(); !fault.empty()) return fail({fault, 0, true});
   if (spec_.job.spec.options->free_port) {
-    port_ = claim_free_port(spec_.job.id);
-    if (port_.number == 0)
+    port_ = FreePort::claim();
+    if (port_.number() == 0)
       return fail({code::kNoFreePort(spec_.host, kFirstFreePort, kLastFreePort), 0, true});
-    set_port(port_.number, &spec_);
+    set_port(port_.number(), &spec_);
   }
   if (spec_.job.by_verdict && spec_.job.spec.step == nullptr &&
       spec_.job.spec.options->launch == Launch::kProgram)
@@ -232,15 +232,18 @@ void Shepherd::watch_signals() {
 
 Shepherd::Wakeup Shepherd::wait(int64_t timeout_ms) {
   // A negative descriptor is passed over.
-  pollfd fds[4] = {{signal_fd_.get(), POLLIN, 0},
+  pollfd fds[5] = {{signal_fd_.get(), POLLIN, 0},
                    {control_.get(), POLLIN, 0},
                    {requests_.fd(), POLLIN, 0},
-                   start_->events()};
+                   start_->events(),
+                   {port_.fd(), POLLIN, 0}};
   const int64_t sample_ms = peak_->next_sample_ms() - clocks_.monotonic_ms();
   const bool samples = timeout_ms < 0 || sample_ms <= timeout_ms;
-  if (poll(fds, 4, static_cast<int>(samples ? std::max<int64_t>(sample_ms, 0) : timeout_ms)) == 0 &&
+  if (poll(fds, 5, static_cast<int>(samples ? std::max<int64_t>(sample_ms, 0) : timeout_ms)) == 0 &&
       samples)
     peak_->sample(clocks_.monotonic_ms());
+  if (fds[4].revents != 0)
+    port_.answer(spec_.run_as ? spec_.uid : geteuid(), [this] { return processes(); });
   Wakeup wakeup;
   if (fds[2].revents != 0) wakeup.request = requests_.receive();
   wakeup.orders = fds[1].revents != 0;
@@ -406,7 +409,7 @@ StatusStarted Shepherd::describe_start(bool alive) {
   started.stdout_file = start_->stdout_file();
   started.stderr_file = start_->stderr_file();
   started.earlier_cpu_ms = earlier_cpu_ms_;
-  started.port = port_.number;
+  started.port = port_.number();
   const OutputStart& output = start_->output_start();
   started.output_start_known = output.known;
   started.stdout_start_bytes = output.stdout_bytes;
