@@ -9,10 +9,12 @@ import (
 	"net/http/cookiejar"
 	"net/url"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/chromedp/chromedp"
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -23,7 +25,11 @@ type claims = map[string]any
 // signOnCluster starts a provider that has these claims for each login, and a cluster with these
 // further settings in auth.oidc.
 func signOnCluster(t *testing.T, settings string, logins map[string]claims, flags ...string) *cluster {
-	c := prepare(t)
+	return prepare(t).startWithSignOn(settings, logins, flags...)
+}
+
+func (c *cluster) startWithSignOn(settings string, logins map[string]claims, flags ...string) *cluster {
+	t := c.t
 	accounts, err := json.Marshal(logins)
 	require.NoError(t, err)
 	provider := exec.Command(installed(t, "node"), append([]string{"provider.mjs",
@@ -142,4 +148,36 @@ func TestSingleSignOnOffersTheTokenToACommandOnLoopback(t *testing.T) {
 	require.Regexp(t, `(?s)Log in as bin.*action="http://127.0.0.1:4711/".*"`+secret+`".*name="token" value="ey`, string(text))
 	status, _, _ := c.do("GET", "/auth/login?command=example.org/-"+secret, "", "")
 	require.Equal(t, http.StatusUnauthorized, status)
+}
+
+func TestSingleSignOnLogsACommandInAndOut(t *testing.T) {
+	c := prepare(t)
+	c.pki = filepath.Join(c.dir, "pki")
+	c.run("cli/xce", "pki", "init", c.pki)
+	c.startWithSignOn("user_claim: preferred_username, min_uid: 2, user_groups: ['*']", nil)
+	t.Setenv("HOME", t.TempDir())
+	t.Setenv("BROWSER", "true")
+	login := exec.Command(program(t, "cli/xce"), "login", c.url)
+	said, err := login.StderrPipe()
+	require.NoError(t, err)
+	require.NoError(t, login.Start())
+	t.Cleanup(func() { kill(login) })
+	lines := bufio.NewScanner(said)
+	for !strings.Contains(lines.Text(), "/auth/login") {
+		require.True(t, lines.Scan(), "it has printed no address")
+	}
+	b := c.browse()
+	b.do(chromedp.Navigate(strings.TrimSpace(lines.Text())))
+	b.fill("[name=login]", "bin")
+	b.fill("[name=password]", "any")
+	b.press("Sign-in")
+	b.press("Continue")
+	b.shows("h1", "Log in as bin?")
+	b.press("Log in")
+	b.shows("body", "You can close this page")
+	require.NoError(t, login.Wait())
+	c.eventually(patience, "the token is listed", func() bool {
+		return strings.Contains(c.run("cli/xce", "--json", "token", "list"), `"bin"`)
+	})
+	require.Contains(t, c.run("cli/xce", "logout"), "Logged out")
 }
