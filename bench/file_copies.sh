@@ -11,8 +11,19 @@ export LC_ALL=C
 xce=$1
 top=$(mktemp -d "$HOME/copies.XXXXXX")
 server=
+ulimit -v $((2 << 20)) # 2 GiB for each process
 trap '[ -z "$server" ] || kill "$server"; rm -rf "$top"' EXIT
 cd "$top"
+# There are at most three copies of each file. In memory, they could exhaust it.
+needed_mb=$((3 * ($2 + $3 / 128) + 1024))
+free_mb=$(df --output=avail -BM . | tr -dc 0-9)
+if [ "$(stat -f -c %T .)" = tmpfs ]; then
+  free_mb=$(awk -v mb="$free_mb" '/^MemAvailable/ { print int($2 / 2048 < mb ? $2 / 2048 : mb) }' /proc/meminfo)
+fi
+if ((free_mb < needed_mb)); then
+  echo "file_copies.sh: $top has room for $free_mb MiB, but the copies need $needed_mb" >&2
+  exit 1
+fi
 mkdir -p large small job
 head -c "${2}M" /dev/urandom >large/file
 for ((part = 0; part < $3 / 200; part++)); do
@@ -32,9 +43,9 @@ start_sshd() {
   fi
   ssh-keygen -q -t ed25519 -N '' -f key
   port=$(python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])')
-  "${alone[@]}" "$sshd" -D -f /dev/null -h "$top/key" -o "ListenAddress=127.0.0.1:$port" \
-    -o PidFile=none -o StrictModes=no -o PasswordAuthentication=no \
-    -o "AuthorizedKeysFile=$top/key.pub" &
+  setpriv --pdeathsig TERM "${alone[@]}" "$sshd" -D -f /dev/null -h "$top/key" \
+    -o "ListenAddress=127.0.0.1:$port" -o PidFile=none -o StrictModes=no \
+    -o PasswordAuthentication=no -o "AuthorizedKeysFile=$top/key.pub" &
   server=$!
   export RSYNC_RSH="ssh -q -F /dev/null -p $port -i $top/key -o BatchMode=yes \
     -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null"
