@@ -107,6 +107,7 @@ func (r *replica) suspect() {
 
 func (r *replica) keepChecking() {
 	for failures := 0; r.life.Err() == nil && !r.stated.Load().isLeaving(); {
+		began := time.Now()
 		if r.passesCheck() {
 			failures = 0
 			r.failed.Store(false)
@@ -122,7 +123,7 @@ func (r *replica) keepChecking() {
 			r.failed.Store(true)
 			signal(r.tell)
 		}
-		sleep(r.life, checkUnreadyEvery, nil)
+		sleep(r.life, checkUnreadyEvery-time.Since(began), nil)
 	}
 }
 

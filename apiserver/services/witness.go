@@ -16,7 +16,6 @@ const (
 	firstPort, lastPort = 10000, 14999
 	witnessOffset       = 5000
 	questionBytes       = 16
-	witnessTimeout      = 3 * time.Second // for the answer; the connection has dialTimeout
 )
 
 var errForeignPort = errors.New("the replica's job does not hold its port")
@@ -61,7 +60,7 @@ func (w *witness) confirm(ctx context.Context) error {
 		return err
 	}
 	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(witnessTimeout))
+	_ = conn.SetDeadline(time.Now().Add(checkTimeout))
 	var proof [questionBytes]byte
 	if _, err = conn.Write(w.question[:]); err == nil {
 		_, err = io.ReadFull(conn, proof[:])
