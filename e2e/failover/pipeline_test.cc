@@ -24,10 +24,11 @@ constexpr int kFailuresPerStage = 5;  // in each round
 constexpr milliseconds kLimit{180000};
 constexpr char kMarker[] = "REPAIR=in-progress";
 
-// Records each run, and whether its input was there.
+// Records each run, and whether its input and the submitter's variable were there.
 constexpr char kStageScript[] = R"(#!/bin/sh
 own=$1.$XCE_ROW_SAMPLE
 [ "$1" = 0 ] || [ -e "done.$(($1 - 1)).$XCE_ROW_SAMPLE" ] || own=without-input
+env | grep -q =hg38 || own=without-variable
 echo "$own" >> runs
 [ ! -e "broken.$own" ] && : > "done.$own"
 )";
@@ -38,10 +39,11 @@ class Pipeline : public ClusterTest {
   static std::string task(int stage, int sample) { return absl::StrCat(stage, ".s", sample); }
 
   Finished xce(const std::vector<std::string>& args, const std::string& masters = "") const {
-    return run("cli/xce", args,
-               {"XCE_MASTERS=" + (masters.empty() ? cluster_->masters() : masters), "NO_COLOR=1",
-                "XDG_RUNTIME_DIR=", "XCE_TAGS=" + tags_},
-               "", kLimit);
+    return run(
+        "cli/xce", args,
+        {"XCE_MASTERS=" + (masters.empty() ? cluster_->masters() : masters), "NO_COLOR=1",
+         "XDG_RUNTIME_DIR=", "XCE_TAGS=" + tags_, tags_.empty() ? "GENOME=mm10" : "GENOME=hg38"},
+        "", kLimit);
   }
   std::string submit(std::vector<std::string> args) const {
     args.insert(args.begin(), {"submit", "--quiet", "-D", cluster_->dir(), "-o", "/dev/null"});
@@ -165,6 +167,32 @@ TEST_F(Pipeline, OneCommandRepairsItBeforeAndAfterArchivingAndThroughFailovers) 
     for (const std::string& one : broken_in(round)) expected[one] = 2 + round;
   }
   EXPECT_EQ(runs(), expected);
+}
+
+TEST_F(Pipeline, ARepairRunsEachStageOnceWithItsOwnScript) {
+  ClusterOptions options;
+  options.controllers = options.workers = options.schedulers = 1;
+  ASSERT_NO_FATAL_FAILURE(start(options));
+  const auto write_script = [this](const std::string& name, const std::string& rest) {
+    std::ofstream(path(name)) << "#!/bin/sh\necho " << name << " >> runs\n" << rest << "\n";
+  };
+  write_script("child", "test -e fixed");
+  write_script("parent", "\"$1\" submit --wait -o /dev/null child");
+  write_script("other", "exit 1");
+  submit({"--tag", "run=rna7", path("parent"), std::filesystem::absolute(find_program("cli/xce"))});
+  submit({"--tag", "run=rna7", path("other")});
+  ASSERT_GT(wait_for_pipeline(), 0);
+
+  std::ofstream(path("fixed")) << "";
+  write_script("other", "exit 0");
+  const std::vector<std::string> requeue = {"requeue", "--tag", "run=rna7", "--failed"};
+  std::vector<std::string> with_script = requeue;
+  with_script.insert(with_script.end(), {"--script", path("other")});
+  const Finished done = xce(with_script);
+  EXPECT_TRUE(absl::StrContains(done.out, "Requeued 2 jobs")) << done.out << done.err;
+  EXPECT_EQ(wait_for_pipeline(), 0);
+  EXPECT_EQ(xce(requeue).out, "Requeued 0 jobs\n");
+  EXPECT_EQ(runs(), (std::map<std::string, int>{{"child", 2}, {"other", 2}, {"parent", 2}}));
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
 #include "model/codes/requeues.h"
+#include "model/requeue/stages.h"
 #include "model/requeue/unit.h"
 #include "model/wire/by_fields.h"
 
@@ -120,6 +121,34 @@ int read_preview(xcecli_ctx_t ctx, ChangePlan* plan) {
   return rc;
 }
 
+// `rc` gets the result of each read.
+requeue::ReadJobs job_reader(xcecli_ctx_t ctx, int* rc) {
+  return [ctx, rc](const JobFilter& filter) -> absl::StatusOr<std::vector<Job>> {
+    std::vector<Job> found;
+    *rc = append_listed(ctx, jobs, filter, &found);
+    if (*rc < 0) return absl::UnavailableError("see last_failure()");
+    return found;
+  };
+}
+
+int limit_changes_to_stage(xcecli_ctx_t ctx, const JobsChange& change,
+                           const requeue::UnitFinder& finder, JobControl* control,
+                           std::set<JobId>* others) {
+  if (control->script.empty() && !control->replaces_args) return 0;
+  requeue::Selection selection;
+  for (const JobId id : control->ids) selection.emplace(id, &finder.record_of(id).spec);
+  std::vector<Job> tagged;
+  if (!control->script.empty() && !change.filter.tags.empty()) {
+    JobFilter filter;
+    filter.tags = change.filter.tags;
+    filter.user = change.filter.user;
+    if (const int rc = append_all(ctx, filter, 0, &tagged); rc < 0) return rc;
+  }
+  const CodedText why =
+      requeue::limit_to_stage(selection, change.script_path, tagged, control, others);
+  return why.empty() ? 0 : refuse(-E_XCE_INVALID, why);
+}
+
 // `is_outdated`: a job has ended or started again since it was selected.
 void finish_requeue_plan(const requeue::Unit& unit, ChangePlan* plan, bool* is_outdated) {
   std::vector<JobEffect> effects = unit.left_out;
@@ -130,9 +159,6 @@ void finish_requeue_plan(const requeue::Unit& unit, ChangePlan* plan, bool* is_o
   }
   *is_outdated = plan->preview.omitted == 0 && repeated != unit.finished;
   plan->preview.effects = std::move(effects);
-  if (unit.without_environment != 0) {
-    plan->notices.push_back(code::kRequeueUsesOwnEnvironment(unit.without_environment));
-  }
 }
 
 int plan_requeue(xcecli_ctx_t ctx, const JobsChange& change, ChangePlan* plan, bool* is_outdated) {
@@ -141,25 +167,24 @@ int plan_requeue(xcecli_ctx_t ctx, const JobsChange& change, ChangePlan* plan, b
   int rc = selected_jobs(ctx, change, &selected);
   if (rc >= 0 && change.with_downstream) rc = read_dependents(ctx, selected, &dependents);
   if (rc < 0) return rc;
-  requeue::UnitFinder finder(selected, dependents,
-                             [&](const JobFilter& filter) -> absl::StatusOr<std::vector<Job>> {
-                               std::vector<Job> found;
-                               rc = append_listed(ctx, jobs, filter, &found);
-                               if (rc < 0) return absl::UnavailableError("see last_failure()");
-                               return found;
-                             });
+  requeue::UnitFinder finder(selected, dependents, job_reader(ctx, &rc));
+  const bool by_filter = change.ids.empty() && change.arrays.empty();
   for (int previews = 0; previews < kMaxPreviews; ++previews) {
-    const absl::StatusOr<requeue::Unit> unit =
-        finder.find(change.ids.empty() && change.arrays.empty());
+    const absl::StatusOr<requeue::Unit> unit = finder.find(by_filter);
     if (!unit.ok()) return rc;
     plan->control.ids = unit->selected;
     plan->control.downstream = unit->downstream;
+    std::set<JobId> of_other_stages;
+    rc = by_filter ? limit_changes_to_stage(ctx, change, finder, &plan->control, &of_other_stages)
+                   : 0;
+    if (rc < 0) return rc;
     // The log should not hold an environment that nothing needs.
     plan->control.environment =
-        unit->without_environment != 0 ? change.control.environment : std::vector<std::string>();
+        unit->without_secrets != 0 ? change.control.environment : std::vector<std::string>();
     if (rc = read_preview(ctx, plan); rc < 0) return rc;
     bool has_refusal = false;
-    for (const JobEffect& one : plan->preview.effects) {
+    for (JobEffect& one : plan->preview.effects) {
+      if (of_other_stages.count(one.job) != 0) one.downstream = false;
       if (one.effect != xce::Effect::kRefused) continue;
       finder.exclude(one);
       has_refusal = true;
@@ -268,9 +293,22 @@ int selected_jobs(xcecli_ctx_t ctx, const JobsChange& change, std::vector<Job>* 
   return 0;
 }
 
+int drop_replaced_jobs(xcecli_ctx_t ctx, std::vector<Job>* records) {
+  int rc = 0;
+  requeue::Ancestry ancestry(job_reader(ctx, &rc));
+  std::vector<Job> kept;
+  for (const Job& job : *records) {
+    const absl::StatusOr<JobId> parent = is_ended(job.state) ? ancestry.replacer_of(job, {}) : 0;
+    if (!parent.ok()) return rc;
+    if (*parent == 0) kept.push_back(job);
+  }
+  *records = std::move(kept);
+  return 0;
+}
+
 int plan_change(xcecli_ctx_t ctx, const JobsChange& change, ChangePlan* out) {
   for (int plans = 0; plans < kMaxPlans; ++plans) {
-    *out = {change.control, {}, {}};
+    *out = {change.control, {}};
     if (!is_requeue(change.control)) return plan_control(ctx, change, out);
     bool is_outdated = false;
     const int rc = plan_requeue(ctx, change, out, &is_outdated);

@@ -4,6 +4,7 @@
 #define XCE_LIBXCE_CLIENT_JOB_CHANGES_H_
 
 #include <cstddef>
+#include <string>
 #include <vector>
 
 #include "model/failures/failures.h"
@@ -21,6 +22,8 @@ struct JobsChange {
   JobFilter filter;
   Causes causes;
   bool with_downstream = true;  // of a requeue
+  // The absolute path of control.script, if it has one. See model/requeue/stages.h.
+  std::string script_path;
   // Without its jobs. With a precondition, the change fails instead of adapting to other changes.
   JobControl control;
 };
@@ -28,11 +31,13 @@ struct JobsChange {
 struct ChangePlan {
   JobControl control;
   ChangePreview preview;  // also of the jobs that the control leaves out
-  std::vector<CodedText> notices;
 };
 
 // The records that the change selects, including archived ones.
 int selected_jobs(xcecli_ctx_t ctx, const JobsChange& change, std::vector<Job>* out);
+
+// Removes the finished jobs that another run of their parent replaces (model/requeue/ancestry.h).
+int drop_replaced_jobs(xcecli_ctx_t ctx, std::vector<Job>* records);
 
 // The dry run.
 int plan_change(xcecli_ctx_t ctx, const JobsChange& change, ChangePlan* out);

@@ -23,7 +23,7 @@ bool needs_success(const Dependency& dependency) {
 
 UnitFinder::UnitFinder(const std::vector<Job>& selected, const std::vector<Job>& dependents,
                        ReadJobs read)
-    : read_(std::move(read)) {
+    : read_(std::move(read)), ancestry_(read_) {
   std::vector<JobId> ids;
   learn(selected, &ids);
   selected_.insert(ids.begin(), ids.end());
@@ -192,6 +192,21 @@ bool UnitFinder::leave_out_hopeless() {
   return excluded_.size() != before;
 }
 
+// A job that the caller has named is repeated in any case.
+absl::StatusOr<bool> UnitFinder::leave_out_replaced(bool by_filter) {
+  std::map<JobId, JobId> replacers;
+  for (const JobId id : unit_) {
+    if (!by_filter && selected_.count(id) != 0) continue;
+    ASSIGN_OR_RETURN(const JobId parent, ancestry_.replacer_of(record_of(id), unit_));
+    if (parent != 0) replacers.emplace(id, parent);
+  }
+  for (const auto& [id, parent] : replacers) {
+    const std::string label = tasks_.count(parent) != 0 ? label_of(parent) : absl::StrCat(parent);
+    leave_out(id, Effect::kUnchanged, code::kRequeueJobReplaced(label_of(id), label));
+  }
+  return !replacers.empty();
+}
+
 void UnitFinder::leave_out(JobId id, Effect effect, CodedText why) {
   const Job& record = *tasks_.at(id).record;
   JobEffect& one = left_out_.emplace_back();
@@ -216,13 +231,18 @@ std::string UnitFinder::label_of(JobId id) const {
 }
 
 void UnitFinder::exclude(const JobEffect& refusal) {
-  for (uint32_t i = 0; i < refusal.tasks; ++i) excluded_.insert(refusal.job + i);
-  left_out_.push_back(refusal);
-  left_out_.back().downstream = selected_.count(refusal.job) == 0;
+  refusals_.push_back(refusal);
+  refusals_.back().downstream = selected_.count(refusal.job) == 0;
 }
 
 absl::StatusOr<Unit> UnitFinder::find(bool by_filter) {
-  do {
+  // A refused job submits nothing, so what was left out for its sake can return.
+  left_out_ = refusals_;
+  excluded_.clear();
+  for (const JobEffect& refusal : refusals_) {
+    for (uint32_t i = 0; i < refusal.tasks; ++i) excluded_.insert(refusal.job + i);
+  }
+  for (bool has_shrunk = true; has_shrunk;) {
     unit_.clear();
     unit_arrays_.clear();
     waiting_.clear();
@@ -233,7 +253,9 @@ absl::StatusOr<Unit> UnitFinder::find(bool by_filter) {
       RETURN_IF_ERROR(read_inputs(*tasks_.at(id).record));
     }
     RETURN_IF_ERROR(add_downstream());
-  } while (leave_out_hopeless());
+    if (leave_out_hopeless()) continue;
+    ASSIGN_OR_RETURN(has_shrunk, leave_out_replaced(by_filter));
+  }
   Unit unit;
   unit.left_out = left_out_;
   for (const JobId id : unit_) {
@@ -242,7 +264,7 @@ absl::StatusOr<Unit> UnitFinder::find(bool by_filter) {
                               record.start_ms == 0 && follows_unit(tasks_.at(id));
     (selected_.count(id) != 0 && !only_follows ? unit.selected : unit.downstream).push_back(id);
     unit.finished += is_ended(record.state) ? 1 : 0;
-    unit.without_environment += record.deleted == DeletedPart::kEnvironment ? 1 : 0;
+    unit.without_secrets += record.deleted == DeletedPart::kEnvironment ? 1 : 0;
   }
   for (const auto& [record, id] : waiting_) unit.downstream.push_back(id);
   std::sort(unit.downstream.begin(), unit.downstream.end());

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "model/codes/requeues.h"
+#include "model/tags/tags.h"
 
 namespace xce::requeue {
 namespace {
@@ -22,6 +23,14 @@ class UnitTest : public testing::Test {
     job.state = state;
     job.spec.dependencies = dependencies;
   }
+  // Its ID is also its time of submission.
+  void add_child(JobId id, JobState state, JobId parent,
+                 const std::vector<Dependency>& dependencies = {}) {
+    add_job(id, state, dependencies);
+    jobs_.back().submit_ms = static_cast<int64_t>(id);
+    set_submitter(parent, &jobs_.back().spec);
+  }
+  Job& last_job() { return jobs_.back(); }
   // Its tasks have the indices from 1 on, and the ID `id + index`.
   void add_array(JobId id, const std::vector<JobState>& states,
                  const std::vector<Dependency>& dependencies = {}) {
@@ -115,6 +124,41 @@ TEST_F(UnitTest, AHandlerOfFailuresIsNotRepeatedAfterASuccess) {
   const Unit unit = *finder({2}).find();
   EXPECT_TRUE(unit.selected.empty());
   EXPECT_EQ(unit.left_out.at(0).effect, Effect::kUnchanged);
+}
+
+TEST_F(UnitTest, WhatARepeatedJobSubmitsAgainIsLeftOutUnlessItIsNamed) {
+  add_job(1, kFailed);
+  add_child(2, kFailed, 1);
+  add_child(3, kDone, 1);
+  add_child(4, kFailed, 3);
+  add_child(5, kKilled, 1, {{DependencyKind::kAfterOk, 1}});
+  UnitFinder search = finder({1, 2, 4, 5});
+  const Unit unit = *search.find(/*by_filter=*/true);
+  EXPECT_EQ(unit.selected, Ids{1});
+  EXPECT_TRUE(unit.downstream.empty());
+  ASSERT_EQ(unit.left_out.size(), 3U);
+  for (const JobEffect& one : unit.left_out) EXPECT_TRUE(one.message.is(code::kRequeueJobReplaced));
+  EXPECT_EQ(finder({2, 4}).find(/*by_filter=*/true)->selected, (Ids{2, 4}));
+  EXPECT_EQ(finder({1, 2}).find()->selected, (Ids{1, 2}));
+  EXPECT_TRUE(finder({1}).find()->downstream.empty());
+
+  JobEffect refusal;
+  refusal.job = 1;
+  refusal.tasks = 1;
+  search.exclude(refusal);
+  EXPECT_EQ(search.find(/*by_filter=*/true)->selected, (Ids{2, 4}));
+}
+
+TEST_F(UnitTest, AFailureThatALaterAttemptOfItsParentHasReplacedStaysOut) {
+  add_job(1, kDone);
+  last_job().placed_ms = 4;
+  add_child(2, kFailed, 1);
+  add_child(3, kFailed, 1);
+  last_job().spec.name = "not submitted again";
+  add_child(5, kFailed, 1);
+  add_job(6, JobState::kPending);
+  add_child(7, kFailed, 6);
+  EXPECT_EQ(finder({2, 3, 5, 7}).find(/*by_filter=*/true)->selected, (Ids{3, 5}));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/base/utf8.h"
@@ -25,6 +26,10 @@ bool is_tag_key(const std::string& key) {
          });
 }
 
+bool names_submitter(const std::string& tag) {
+  return absl::StartsWith(tag, absl::StrCat(kSubmitterKey, "="));
+}
+
 }  // namespace
 
 std::vector<std::string> split_tags(const std::string& list) {
@@ -41,7 +46,9 @@ std::vector<std::string> split_tags(const std::string& list) {
 }
 
 CodedText check_tags(const std::vector<std::string>& tags) {
-  if (tags.size() > kMaxTags) return code::kTooManyTags(kMaxTags, tags.size());
+  const size_t count =
+      tags.size() - (std::any_of(tags.begin(), tags.end(), names_submitter) ? 1 : 0);
+  if (count > kMaxTags) return code::kTooManyTags(kMaxTags, count);
   for (const std::string& tag : tags) {
     const auto [key, value] = key_and_value(tag);
     if (!is_tag_key(key)) {
@@ -68,6 +75,25 @@ void add_default_tags(const std::vector<std::string>& tags, JobSpec* job) {
   options.tags.clear();
   for (const auto& [key, value] : values) options.tags.push_back(absl::StrCat(key, "=", value));
   job->options = std::move(options);
+}
+
+std::string submitter_tag(JobId submitter) { return absl::StrCat(kSubmitterKey, "=", submitter); }
+
+JobId submitter_of(const JobSpec& job) {
+  const std::vector<std::string>& tags = job.options->tags;
+  const auto tag = std::find_if(tags.begin(), tags.end(), names_submitter);
+  JobId id = 0;
+  return tag != tags.end() && absl::SimpleAtoi(key_and_value(*tag).second, &id) ? id : 0;
+}
+
+void set_submitter(JobId submitter, JobSpec* job) {
+  if (!job->options->tags.empty()) {
+    JobOptions options = job->options;
+    options.tags.erase(std::remove_if(options.tags.begin(), options.tags.end(), names_submitter),
+                       options.tags.end());
+    job->options = std::move(options);
+  }
+  if (submitter != 0) add_default_tags({submitter_tag(submitter)}, job);
 }
 
 std::vector<std::string> search_terms_of(const JobSpec& job) {

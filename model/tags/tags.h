@@ -28,6 +28,14 @@ CodedText check_tags(const std::vector<std::string>& tags);
 // value of a key counts. KEY alone gets an empty value.
 void add_default_tags(const std::vector<std::string>& tags, JobSpec* job);
 
+// The controllers give this tag to a job that another job of its owner submits. Its value is that
+// job's ID. It does not count against kMaxTags.
+inline constexpr char kSubmitterKey[] = "submitted-by";
+std::string submitter_tag(JobId submitter);
+// 0 stands for none.
+JobId submitter_of(const JobSpec& job);
+void set_submitter(JobId submitter, JobSpec* job);
+
 // The texts by which a filter finds the job: each of its tags, and each key.
 std::vector<std::string> search_terms_of(const JobSpec& job);
 

@@ -18,7 +18,6 @@
 #include "model/codes/coded_status.h"
 #include "model/codes/mistakes.h"
 #include "model/tags/tags.h"
-#include "model/text/given_variables.h"
 #include "model/text/variable_list.h"
 #include "model/tunnel/login.h"
 #include "submission/inheritance/default_variables.h"
@@ -40,10 +39,9 @@ uint16_t own_umask() {
   return static_cast<uint16_t>(mask);
 }
 
-// The jobs that a job submits get its tags from the controllers, and have their own --env.
+// The jobs that a job submits get its tags from the controllers.
 bool describes_submission(const char* entry) {
-  return absl::StartsWith(entry, absl::StrCat(kTagsVariable, "=")) ||
-         absl::StartsWith(entry, cli::kGivenVariables);
+  return absl::StartsWith(entry, absl::StrCat(kTagsVariable, "="));
 }
 
 }  // namespace

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 #include <iostream>
 #include <string>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -24,6 +26,7 @@
 #include "libxce/client/job_changes_json.h"
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
+#include "model/codes/requeues.h"
 #include "model/codes/service.h"
 #include "model/text/words.h"
 #include "submission/inheritance/inheritance.h"
@@ -90,6 +93,8 @@ absl::StatusOr<Requeue> read_requeue(const Context& context, Session& session,
   JobControl& control = change.control;
   control.action = options.hold ? JobAction::kRequeueHold : JobAction::kRequeue;
   RETURN_IF_ERROR(read_new_body(context, options, &control));
+  std::error_code no_directory;
+  change.script_path = std::filesystem::absolute(options.script, no_directory).string();
   control.environment = own_inheritance().value_or(Inheritance()).environment;
   ASSIGN_OR_RETURN(asked.named, resolve(session, options.refs, &asked.missing));
   for (const Resolved& one : asked.named)
@@ -106,13 +111,9 @@ absl::StatusOr<Requeue> read_requeue(const Context& context, Session& session,
   if (changes_of(options.changes) != 0) {
     RETURN_IF_ERROR(read_changes(session, options.changes, &control));
   }
-  const bool sets_only_gpus = options.changes.has("--gpus") && !options.changes.has("--gres");
-  if (!sets_only_gpus && control.script.empty()) return asked;
+  if (!options.changes.has("--gpus") || options.changes.has("--gres")) return asked;
   ASSIGN_OR_RETURN(const std::vector<Job> selected, read_selected(session, change));
-  if (sets_only_gpus) RETURN_IF_ERROR(keep_other_resources(selected, &control.modify));
-  if (!control.script.empty() && !selected.empty()) {
-    warn_of_changed_options(session, selected.front().id, control.script);
-  }
+  RETURN_IF_ERROR(keep_other_resources(selected, &control.modify));
   return asked;
 }
 
@@ -155,7 +156,9 @@ absl::Status report_left_out(const client::ChangePlan& plan, bool quiet) {
   for (const JobEffect& one : plan.preview.effects) {
     if (is_done(one) || one.message.empty()) continue;
     const std::string text = printable(one.message.text());
-    if (first.ok() && !one.downstream && (one.effect == Effect::kRefused || does_nothing)) {
+    const bool is_needless = one.effect != Effect::kRefused &&
+                             (!does_nothing || one.message.is(code::kRequeueJobReplaced));
+    if (first.ok() && !one.downstream && !is_needless) {
       first = refusal_of("cannot requeue job " + one.label, one.message);
     } else if (shown++ >= client::kMaxRefusalsShown) {
       more += one.tasks;
@@ -164,9 +167,6 @@ absl::Status report_left_out(const client::ChangePlan& plan, bool quiet) {
     }
   }
   if (more != 0 && !quiet) complain(absl::StrCat("not requeued: ", more, " more"));
-  for (const CodedText& notice : quiet ? std::vector<CodedText>() : plan.notices) {
-    complain(notice.text());
-  }
   return first;
 }
 
@@ -178,7 +178,6 @@ bool needs_consent(const JobEffect& one) {
 
 absl::Status ask_for_consent(const ChangePreview& preview) {
   const uint64_t jobs = count_jobs(preview, needs_consent);
-  if (jobs == 0) return absl::OkStatus();
   write_all(STDERR_FILENO,
             absl::StrCat(plan_table(preview, kMaxPlanRows), "This also repeats ",
                          count_words(jobs, "downstream job that has", "downstream jobs that have"),
@@ -264,12 +263,15 @@ absl::Status plan_or_apply(Session& session, const RequeueOptions& options,
                            client::JobsChange change, client::ChangePlan* plan, Result* result) {
   const bool asks = !options.yes && isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1 &&
                     getpgrp() == getpid() && options.op_key.empty();
-  if (options.dry_run || asks) {
+  if (options.dry_run || asks || !change.control.script.empty()) {
     const auto dry_run = [&](xcecli_ctx_t ctx) { return plan_change(ctx, change, plan); };
     RETURN_IF_ERROR(session.call("cannot requeue", dry_run).status());
+    if (!change.control.script.empty() && !plan->control.ids.empty()) {
+      warn_of_changed_options(session, plan->control.ids.front(), change.control.script);
+    }
     if (options.dry_run) return absl::OkStatus();
-    RETURN_IF_ERROR(ask_for_consent(plan->preview));
-    if (count_jobs(plan->preview, needs_consent) != 0) {
+    if (asks && count_jobs(plan->preview, needs_consent) != 0) {
+      RETURN_IF_ERROR(ask_for_consent(plan->preview));
       change.control.precondition = plan->preview.digest;
     }
   }

@@ -24,7 +24,8 @@ absl::StatusOr<Waited> wait_for_tags(const Context& context, Session& session,
   Waited all;
   std::set<JobId> seen;
   while (true) {
-    ASSIGN_OR_RETURN(const auto tagged, resolve_tags(session, context.connection, options.tags));
+    ASSIGN_OR_RETURN(const auto tagged,
+                     resolve_tags(session, context.connection, options.tags, /*only_current=*/true));
     std::vector<Resolved> more;
     for (const Resolved& one : tagged)
       if (seen.insert(one.id).second) more.push_back(one);

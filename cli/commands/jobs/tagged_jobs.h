@@ -16,9 +16,10 @@ CLI::Option* add_tag_option(CLI::App* command, std::vector<std::string>* tags,
                             const std::string& help);
 
 // The caller's jobs and whole arrays that have all these tags, archived or not, oldest first.
-// NotFound if there is none.
+// NotFound if there is none. `only_current`: without those that their parent has replaced.
 absl::StatusOr<std::vector<Resolved>> resolve_tags(Session& session, const Connection& connection,
-                                                   const std::vector<std::string>& tags);
+                                                   const std::vector<std::string>& tags,
+                                                   bool only_current = false);
 
 }  // namespace xce::cli
 

@@ -273,6 +273,8 @@ inline constexpr Rule kDependencyMemory{kVersion08};
 // A job that could not start is tried on another host (failed_launches.h). Attempt numbers omit
 // such tries (model/types/attempt_numbers.h).
 inline constexpr Rule kFailedLaunches{kVersion08};
+// A job that another one submits gets a tag with that job's ID (model/tags/tags.h).
+inline constexpr Rule kSubmitterTags{kVersion08};
 // Capacity, efficiency and losses are recorded (ledger/books.h).
 inline constexpr Rule kBooks{kVersion08};
 // An attempt with a lease may be paused, so it is never assumed to have reached its time limit.

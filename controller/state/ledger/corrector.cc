@@ -3,64 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "controller/state/ledger/usage_parts.h"
+
 namespace xce::state {
 namespace {
 
 constexpr LedgerTime kEndOfTime = LedgerMeter::kOpen - 1;
-
-// Usage within one point, or at one rate between two points.
-struct UsagePart {
-  LedgerSpan span;
-  uint64_t usage = 0;
-  bool is_point = false;
-};
-
-// The parts that lie wholly within the period, oldest first. The series' final rate must be 0.
-std::vector<UsagePart> usage_parts(const LedgerSeries& series, LedgerSpan period) {
-  std::vector<UsagePart> parts;
-  uint64_t rate = 0;
-  LedgerTime time = 0;
-  for (const LedgerPoint& point : series) {
-    const LedgerSpan gap{std::max(time, period.from), std::min(point.first, period.to)};
-    if (gap.from < gap.to) parts.push_back({gap, saturating_multiply(rate, gap.to - gap.from)});
-    if (period.from <= point.first && point.first < point.last && point.last <= period.to) {
-      parts.push_back(
-          {{point.first, point.last}, rate * (point.last - point.first) + point.amount, true});
-    }
-    rate += point.change;
-    time = point.last;
-  }
-  return parts;
-}
-
-uint64_t total_usage(const std::vector<UsagePart>& parts) {
-  uint64_t sum = 0;
-  for (const UsagePart& part : parts) sum = saturating_add(sum, part.usage);
-  return sum;
-}
-
-// `rate` is modulo 2^64, so it can be negative.
-void add_rate_within(LedgerSeries& series, LedgerSpan span, uint64_t rate) {
-  if (rate == 0 || span.from == span.to) return;
-  change_rate(series, span.from, rate);
-  if (span.to != LedgerMeter::kOpen) change_rate(series, span.to, 0 - rate);
-}
-
-// Takes `seconds` out of these parts of the series, newest first.
-void take_usage(LedgerSeries& series, const std::vector<UsagePart>& parts, uint64_t seconds) {
-  for (auto part = parts.rbegin(); part != parts.rend() && seconds != 0; ++part) {
-    const uint64_t taken = std::min(seconds, part->usage);
-    seconds -= taken;
-    const auto [from, to] = part->span;
-    if (part->is_point) {
-      point_at(series, to).amount -= taken;
-      continue;
-    }
-    const auto rest = static_cast<LedgerTime>(taken % (to - from));
-    add_rate_within(series, {from, to}, 0 - taken / (to - from));
-    add_rate_within(series, {to - rest, to}, 0 - uint64_t{1});
-  }
-}
 
 }  // namespace
 

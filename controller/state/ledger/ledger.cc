@@ -15,6 +15,7 @@
 #include "absl/strings/strip.h"
 #include "common/base/check.h"
 #include "common/base/hash.h"
+#include "controller/state/ledger/usage_parts.h"
 
 namespace xce::state {
 namespace {
@@ -203,7 +204,8 @@ void Ledger::resume(JobId id, LedgerTime now) {
   meter.spans.erase(meter.spans.begin());
 }
 
-Resources Ledger::release(JobId id, const std::vector<Alloc>& kept, const Release& how) {
+Resources Ledger::release(JobId id, const std::vector<Alloc>& kept, const Release& how,
+                          LedgerWaste* waste) {
   LedgerMeter& meter = meters_.at(id);
   LedgerLine& line = lines_[meter.key];
   XCE_CHECK(line.resources() >= meter.rates.size());  // each stop cancels a start in the same line
@@ -217,6 +219,7 @@ Resources Ledger::release(JobId id, const std::vector<Alloc>& kept, const Releas
     freed[i] -= meter.rates[i];
   }
 
+  if (waste != nullptr) *waste = {how.use, freed, {}};
   int64_t left_s = how.seconds - meter.earlier_s;
   for (const LedgerSpan& span : meter.spans) {
     const auto end =
@@ -229,9 +232,23 @@ Resources Ledger::release(JobId id, const std::vector<Alloc>& kept, const Releas
     if (how.use == LedgerLine::kUsed || wasted_from >= end) continue;
     change(line, how.use, freed, 1, wasted_from);
     change(line, how.use, freed, -1, end);
+    if (waste != nullptr) waste->spans.push_back({wasted_from, end});
   }
   if (kept.empty()) meters_.erase(id);
   return resources_of(line, freed, counts_fractions);
+}
+
+void Ledger::take_back(const LedgerKey& key, const LedgerWaste& waste) {
+  const auto found = lines_.find(bounded(key));
+  if (found == lines_.end()) return;
+  LedgerLine& line = found->second;
+  for (size_t resource = 0; resource < std::min(waste.rates.size(), line.resources()); ++resource) {
+    edit_series(line.columns[LedgerLine::column_of(resource, waste.use)],
+                [&](LedgerSeries& series) {
+                  for (const LedgerSpan span : waste.spans)
+                    take_rate(series, span, waste.rates[resource]);
+                });
+  }
 }
 
 void Ledger::meter_host(JobId id, LedgerKey key, uint64_t price_micros, LedgerTime now) {

@@ -76,6 +76,13 @@ struct LedgerMeter {
   uint32_t waived_s = 0;  // of such time before the attempt started; never charged
 };
 
+// What a release has counted as failed or preempted.
+struct LedgerWaste {
+  LedgerLine::Use use = LedgerLine::kUsed;
+  LedgerRates rates;
+  std::vector<LedgerSpan> spans;
+};
+
 struct LedgerHead {
   int64_t began_ms = 0;  // see LedgerPage
   LedgerPeriods periods;
@@ -142,7 +149,10 @@ class Ledger {
   };
   // Ends the charge for all but the `kept` hosts, and returns what those others cost per second.
   // If none are kept, the meter is removed.
-  Resources release(JobId id, const std::vector<Alloc>& kept, const Release& how);
+  Resources release(JobId id, const std::vector<Alloc>& kept, const Release& how,
+                    LedgerWaste* waste = nullptr);
+  // That work was useful after all. Takes back as much of it as corrections have left.
+  void take_back(const LedgerKey& key, const LedgerWaste& waste);
 
   // Starts the meter of a pool's host, or gives it this line and price from `now` on.
   void meter_host(JobId id, LedgerKey key, uint64_t price_micros, LedgerTime now);

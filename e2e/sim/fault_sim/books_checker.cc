@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "controller/state/ledger/assumed_waste.h"
 
 namespace xce::sim {
 namespace {
@@ -64,15 +65,23 @@ BookSums rates_of_hosts(const state::State& state) {
   return rates;
 }
 
-// The lost CPU seconds of all times, in the books and in the usage.
+// The lost CPU seconds of all times, in the books and in the usage. "assumed" is the part that a
+// late result can still take back.
 BookSums all_losses(const state::State& state) {
   BookSums sums;
   for (const auto& [key, tally] : state.books().tallies()) {
-    if (key.book != LedgerBook::kLosses && key.book != LedgerBook::kHostLosses) continue;
+    const bool is_assumed = key.book == state::kAssumedLosses;
+    if (key.book != LedgerBook::kLosses && key.book != LedgerBook::kHostLosses && !is_assumed)
+      continue;
+    const std::string book = is_assumed ? "assumed " : key.book == LedgerBook::kLosses ? "" : "by ";
     for (const auto& [name, column] : tally) {
       for (const state::LedgerPoint& point : column.series)
-        sums[(key.book == LedgerBook::kLosses ? "" : "by ") + name] +=
-            static_cast<int64_t>(point.amount);
+        sums[book + name] += static_cast<int64_t>(point.amount);
+    }
+    const state::LedgerWaste waste = state::waste_in(tally);
+    for (const state::LedgerSpan span : waste.spans) {
+      sums[waste.use == state::LedgerLine::kFailed ? "assumed failed" : "assumed preempted"] +=
+          static_cast<int64_t>(waste.rates.at(Resources::kCpu) * (span.to - span.from));
     }
   }
   using state::LedgerLine;
@@ -148,11 +157,14 @@ void BooksChecker::check_capacity(const Reading& now) const {
 
 // The usage also has the attempts that never started.
 void BooksChecker::check_losses(const Reading& now) const {
-  const auto more = [&](const char* name) {
+  const auto more = [&](const std::string& name) {
     return sum_named(now.losses, name) - sum_named(before_.losses, name);
   };
-  if (more("host cpu") + more("failure cpu") > more("failed") ||
-      more("preemption cpu") > more("preempted"))
+  const auto settled = [&](const std::string& name) {
+    return more(name) - more("assumed " + name);
+  };
+  if (settled("host cpu") + settled("failure cpu") > settled("failed") ||
+      settled("preemption cpu") > settled("preempted"))
     world_->wrong("more CPU time is booked as lost than the usage has as failed or preempted");
   if (more("host cpu") != more("by host cpu") || more("host attempts") != more("by host attempts"))
     world_->wrong("what the users have lost to hosts differs from what the hosts have lost");

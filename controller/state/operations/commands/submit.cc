@@ -241,6 +241,7 @@ Result settle_tags(const Tables& tables, const Command& command, JobSpec& spec) 
   const Job* const parent = spec.step ? nullptr : tables.jobs.find(command.origin_job);
   const bool inherits = parent != nullptr && parent->spec.user == spec.user;
   add_default_tags(inherits ? parent->spec.options->tags : std::vector<std::string>(), &spec);
+  if (tables.follows(rule::kSubmitterTags)) set_submitter(inherits ? command.origin_job : 0, &spec);
   const CodedText why = check_tags(spec.options->tags);
   return why.empty() ? Result() : refuse(why);
 }

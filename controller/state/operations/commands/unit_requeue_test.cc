@@ -2,7 +2,7 @@
 #include "controller/state/tables/tables.h"
 #include "controller/state/testing/state_testutil.h"
 #include "model/codes/requeues.h"
-#include "submission/inheritance/named_variables.h"
+#include "model/requeue/secrets.h"
 
 namespace xce::state {
 namespace {
@@ -69,7 +69,10 @@ TEST_F(UnitRequeue, AJobInheritsTagsAndIsFoundByThem) {
   inside.origin_attempt = 1;
   const JobId child = c.apply({inside}).results[0].job;
   c.run(alice(), tagged({"run=70"}));
-  EXPECT_EQ(c.job(child).spec.options->tags, (std::vector<std::string>{"run=7", "stage=b"}));
+  EXPECT_EQ(c.job(child).spec.options->tags,
+            (std::vector<std::string>{"run=7", "stage=b", "submitted-by=1"}));
+  const JobId copy = c.run(alice(), tagged({"submitted-by=1"})).job;
+  EXPECT_TRUE(c.job(copy).spec.options->tags.empty());
   EXPECT_EQ(ids_with({"run=7"}), (std::vector<JobId>{parent, child}));
   EXPECT_EQ(ids_with({"run", "stage=b"}), std::vector<JobId>{child});
   EXPECT_EQ(ids_with({"run"}).size(), 3U);
@@ -140,37 +143,21 @@ TEST_F(UnitRequeue, AnArchivedJobReturnsUnderItsOwnIdAndOnlyOnce) {
   EXPECT_EQ(c.says(alice(), requeue), "STALE: ");
 }
 
-TEST_F(UnitRequeue, OnlyTheOwnerReplacesADeletedEnvironment) {
+TEST_F(UnitRequeue, AnArchivedJobKeepsItsVariablesAndGetsOnlyItsSecretsFromItsOwner) {
+  using Texts = std::vector<std::string>;
   c.run(alice(), a_job());
   c.control(alice(), JobAction::kKill, {1});
   JobControl requeue = archive_first_job();
+  const Texts kept = {"SAMPLE=liver", requeue::deleted_variables_entry({"CLOUD_KEY=old"})};
   requeue.archived.at(0).deleted = DeletedPart::kEnvironment;
-  requeue.environment = {"HOME=/now"};
+  requeue.archived.at(0).spec.body = std::make_shared<const JobBody>(JobBody{"", {"true"}, kept});
+  requeue.environment = {"SAMPLE=brain", "OTHER=1", "CLOUD_KEY=new"};
+  EXPECT_TRUE(dry_run(&requeue).effects.at(0).message.is(code::kRequeueVariableDeleted));
+  requeue.environment.back() = "CLOUD_KEY=old";
   EXPECT_TRUE(dry_run(&requeue, root()).effects.at(0).message.is(code::kRequeueEnvironmentDeleted));
   dry_run(&requeue);
   EXPECT_EQ(c.says(alice(), requeue), "ok: job 1 PENDING");
-  EXPECT_EQ(c.job(1).spec.body->env.list(), requeue.environment);
-}
-
-TEST_F(UnitRequeue, AnArchivedJobDoesNotRunWithAnotherValueOfAVariableThatItNames) {
-  c.run(alice(), a_job());
-  c.control(alice(), JobAction::kKill, {1});
-  JobControl requeue = archive_first_job();
-  const std::string script = "#!/bin/sh\ncat $SAMPLE.fq";
-  const std::vector<std::string> kept = {named_variables_entry(script, {}, {"SAMPLE=liver"})};
-  requeue.archived.at(0).deleted = DeletedPart::kEnvironment;
-  requeue.archived.at(0).spec.body = std::make_shared<const JobBody>(JobBody{script, {}, kept});
-  for (const char* const entry : {"OTHER=liver", "SAMPLE=brain"}) {
-    requeue.environment = {entry};
-    EXPECT_TRUE(dry_run(&requeue).effects.at(0).message.is(code::kRequeueVariableDeleted)) << entry;
-  }
-  requeue.variables = {"SAMPLE=lung"};
-  EXPECT_EQ(dry_run(&requeue).effects.at(0).effect, Effect::kRepeated);
-  requeue.variables.clear();
-  requeue.environment = {"SAMPLE=liver"};
-  dry_run(&requeue);
-  EXPECT_EQ(c.says(alice(), requeue), "ok: job 1 PENDING");
-  EXPECT_EQ(c.job(1).spec.body->env.list(), requeue.environment);
+  EXPECT_EQ(c.job(1).spec.body->env.list(), (Texts{"SAMPLE=liver", "CLOUD_KEY=old"}));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "absl/numeric/int128.h"
 #include "absl/strings/str_cat.h"
+#include "controller/state/ledger/assumed_waste.h"
 #include "controller/state/operations/site/ledger_keys.h"
 #include "model/types/gpu_series.h"
 
@@ -38,6 +39,16 @@ std::optional<report::LossCause> cause_of_loss(const Job& job, const LostWork& w
   if (work.restarts) return report::kRestart;
   if (work.outcome == JobState::kKilled) return std::nullopt;
   return report::kFailure;
+}
+
+std::vector<TimeUsed> amounts_of_loss(report::LossCause cause, const LostWork& work) {
+  const char* const name = report::kLossCauseNames[cause];
+  std::vector<TimeUsed> amounts = {{report::tally_name(name, report::kAttempts), 1}};
+  for (const char* const resource : report::kTalliedResources) {
+    amounts.push_back({report::tally_name(name, resource),
+                       work.rates.during(*Resources::kind_named(resource), work.seconds)});
+  }
+  return amounts;
 }
 
 }  // namespace
@@ -78,19 +89,17 @@ void tally_late_step(Tables& tables, const Job& job, const Usage& sum) {
 
 void tally_loss(Tables& tables, const Job& job, const LostWork& work) {
   const std::optional<report::LossCause> cause = cause_of_loss(job, work);
-  if (!tables.follows(rule::kBooks) || !cause) return;
-  const char* const name = report::kLossCauseNames[*cause];
-  std::vector<TimeUsed> amounts = {{report::tally_name(name, report::kAttempts), 1}};
-  for (const char* const resource : report::kTalliedResources) {
-    amounts.push_back({report::tally_name(name, resource),
-                       work.rates.during(*Resources::kind_named(resource), work.seconds)});
-  }
+  const bool is_assumed = job.attempts->assumed_ms != 0;
+  if (!tables.follows(rule::kBooks) || (!cause && !is_assumed)) return;
+  std::vector<TimeUsed> amounts = cause ? amounts_of_loss(*cause, work) : std::vector<TimeUsed>();
   const TallyKey key = tally_key_of(tables, LedgerBook::kLosses, job.spec);
-  tables.books.count(key, amounts);
+  if (cause) tables.books.count(key, amounts);
   const std::string& lost = job.attempts->lost_host;
   const std::string& host = lost.empty() ? job.allocs.front().host : lost;
   if (cause == report::kHostLoss) tables.books.count({LedgerBook::kHostLosses, {host}}, amounts);
-  if (job.attempts->assumed_ms == 0) return;
+  if (!is_assumed) return;
+  append_waste(work.waste, &amounts);
+  if (amounts.empty()) return;
   tables.books.count({kAssumedLosses,
                       {absl::StrCat(job.id), key.names[0], key.names[1], key.names[2],
                        cause == report::kHostLoss ? host : ""}},
@@ -105,7 +114,12 @@ void correct_loss(Tables& tables, const Job& job) {
   if (has_failed && !of_host) return;
   const TallyKey key{LedgerBook::kLosses,
                      {names[kLossAccount], names[kLossUser], names[kLossQueue]}};
+  if (!has_failed) {
+    tables.ledger.take_back({names[kLossAccount], names[kLossUser], names[kLossQueue]},
+                            waste_in(tally));
+  }
   for (const auto& [name, column] : tally) {
+    if (is_waste_column(name)) continue;
     const std::string as_failure = report::tally_name(report::kLossCauseNames[report::kFailure],
                                                       name.substr(name.find(' ') + 1));
     for (const LedgerPoint& point : column.series) {

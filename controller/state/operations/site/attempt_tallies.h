@@ -18,10 +18,12 @@ struct LostWork {
   bool restarts;     // the job waits again afterwards
   Resources rates;   // as charged
   uint64_t seconds;  // since the last checkpoint
+  LedgerWaste waste;
 };
 // Does nothing for an attempt that has completed, was cancelled or never started.
 void tally_loss(Tables& tables, const Job& job, const LostWork& work);
-// The result of an attempt has replaced its assumed end. Takes the loss out of the hour that has it.
+// The result of an attempt has replaced its assumed end. Takes the loss out of the hour that has
+// it, and a completed attempt out of the ledger's failed or preempted usage.
 void correct_loss(Tables& tables, const Job& job);
 
 }  // namespace xce::state

@@ -201,6 +201,7 @@ TEST_F(Capacity, TakesBackALossWhenTheResultArrivesLate) {
   serve(5);
   EXPECT_EQ(give_up(HostAction::kFenced, "n1"), 0);
   EXPECT_EQ(sums_of(LedgerBook::kLosses), (Sums{{"host attempts", 3}, {"host cpu", 360}}));
+  EXPECT_EQ(used_seconds(ledger_row().failed, "cpu"), 360u);
   serve(90);
   for (const JobId id : {completed, failed}) {
     Report result = report("n1", NotifyKind::kFinish, id);
@@ -218,6 +219,9 @@ TEST_F(Capacity, TakesBackALossWhenTheResultArrivesLate) {
   all.insert(of_host.begin(), of_host.end());
   EXPECT_EQ(sums_of(LedgerBook::kLosses), all);
   EXPECT_EQ(sums_of(LedgerBook::kEfficiency)["attempts"], 2u);
+  EXPECT_EQ(used_seconds(ledger_row().failed, "cpu"), 240u);
+  EXPECT_EQ(used_seconds(ledger_row().failed, "node"), 240u);
+  EXPECT_EQ(ledger_s(), 360u);
 }
 
 TEST_F(Capacity, TellsTheOtherCausesOfLostWorkApart) {

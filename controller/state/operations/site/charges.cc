@@ -234,11 +234,12 @@ void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int
   if (job.attempts->checkpoint_attempt == job.attempt)
     how.checkpoint = ledger_time(job.attempts->checkpoint_ms);
   const int64_t saved_s = tables.ledger.meters().at(job.id).seconds_until(how.checkpoint);
-  const Resources rates = tables.ledger.release(job.id, {}, how);
+  LedgerWaste waste;
+  const Resources rates = tables.ledger.release(job.id, {}, how, &waste);
   charge_budgets(context, job.spec, rates, how.seconds);
   tally_efficiency(tables, job, end_ms);
   const auto lost_s = static_cast<uint64_t>(std::max<int64_t>(how.seconds - saved_s, 0));
-  tally_loss(tables, job, {outcome, restarts, rates, lost_s});
+  tally_loss(tables, job, {outcome, restarts, rates, lost_s, std::move(waste)});
 }
 
 void charge_span(ApplyContext& context, const JobSpec& spec, const std::vector<Alloc>& allocs,
