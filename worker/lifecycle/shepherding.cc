@@ -38,6 +38,7 @@ constexpr int64_t kStopWaitMs = 2000;  // from SIGTSTP to SIGSTOP, as in Slurm
 // Between two signals from the controllers. The kernel merges and reorders those that a process has
 // not taken yet, and a shell's `wait` forgets all but one. A paused job takes none, so they wait.
 constexpr int64_t kSignalGapMs = 100;
+constexpr int64_t kOverdueLeaseMs = 10'000;  // see may_outlast_job()
 constexpr int64_t kMaxWaitMs = 1'000'000;
 
 // 0 if the word is missing or not a number.
@@ -71,7 +72,7 @@ Shepherding::Shepherding(ShepherdSpec spec, ShepherdedJob* job, const Clocks* cl
   if (spec_.job.spec.step != nullptr) earliest_s_ = earliest_timeout_s(spec_.job);
   set_limit(spec_.job.spec.time_limit_s);
   if (job_->needs_polling()) measure_at_ = start_ms_ + kLookMs;
-  if (spec_.leased()) lease_look_at_ = start_ms_ + kLookMs;
+  if (watches_lease()) lease_look_at_ = start_ms_ + kLookMs;
 }
 
 bool Shepherding::run(bool reusable) {
@@ -262,10 +263,12 @@ uint32_t Shepherding::limit_for(uint32_t ordered_s, uint64_t restore_id) {
 void Shepherding::set_limit(uint32_t seconds) {
   const bool changed = std::exchange(spec_.job.spec.time_limit_s, seconds) != seconds;
   limit_changed_ = limit_changed_ || (changed && started_);
-  limit_at_ = warn_at_ = kNever;
-  if (seconds == 0 || terminating_ || clock_stopped_ || paused_) return;
+  limit_at_ = warn_at_ = overdue_at_ = kNever;
+  if (seconds == 0 || terminating_ || clock_stopped_) return;
   const int64_t end_ms =
       start_ms_ + (int64_t{seconds} + clock_stopped_s_) * 1000 + lease_paused_ms_;
+  if (may_outlast_job() && earliest_s_ > seconds) overdue_at_ = end_ms;
+  if (paused_) return;
   limit_at_ = end_ms + std::max<int64_t>(int64_t{earliest_s_} - seconds, 0) * 1000;
   if (spec_.job.spec.warn_signal == 0 || warned_) return;
   // A program that starts inside the warning period would die before it could handle the signal.
@@ -275,14 +278,26 @@ void Shepherding::set_limit(uint32_t seconds) {
 
 // ---- leases -------------------------------------------------------------------------------------
 
+// A script's step without tasks has no srun that would end it with the script. Past the limit that
+// it has inherited, its job is either out of time or has a new limit, and only the controllers know
+// which. So it then runs only while its worker is in contact with them.
+bool Shepherding::may_outlast_job() const {
+  const Job& job = spec_.job;
+  return job.spec.step != nullptr && job.by_verdict &&
+         job.spec.options->launch == xce::Launch::kProgram;
+}
+
 int64_t Shepherding::lease_left_ms() {
   lease_ = job_->read_lease().value_or(lease_);
-  return lease_.expiry_ms(spec_.short_lease_ms()) - clocks_->boot_ms();
+  int64_t expiry_ms = spec_.leased() ? lease_.expiry_ms(spec_.short_lease_ms()) : kNever;
+  if (now_ms() >= overdue_at_ && !terminating_)
+    expiry_ms = std::min(expiry_ms, lease_.confirmed_ms + kOverdueLeaseMs);
+  return expiry_ms - clocks_->boot_ms();
 }
 
 // Pauses the job while its lease has expired, also during a grace period.
 void Shepherding::keep_leases() {
-  if (!spec_.leased()) return;
+  if (!watches_lease()) return;
   const int64_t left_ms = lease_left_ms();
   if (paused_) read_orders();  // the worker orders its kills before it renews the lease
   if (!paused_ && left_ms <= 0) note_own_stops();

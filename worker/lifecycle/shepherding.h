@@ -136,6 +136,8 @@ class Shepherding {
   void keep_limits(int64_t now_ms);
   bool finish(bool reusable);
 
+  bool may_outlast_job() const;
+  bool watches_lease() const { return spec_.leased() || may_outlast_job(); }
   int64_t lease_left_ms();
   void keep_leases();
   void set_paused(bool paused);
@@ -174,6 +176,7 @@ class Shepherding {
   int64_t warn_at_ = kNever, limit_at_ = kNever, kill_at_ = kNever, sweep_at_ = kNever;
   int64_t give_up_at_ = kNever, measure_at_ = kNever, lease_look_at_ = kNever;
   int64_t notice_ends_at_ = kNever;
+  int64_t overdue_at_ = kNever;                   // see may_outlast_job()
   int64_t stop_at_ = kNever;                      // SIGSTOP follows SIGTSTP
   uint32_t clock_stopped_s_ = 0;                  // see ClockStops
   int64_t own_stops_ms_ = 0, stopped_at_ms_ = 0;  // the same, as this shepherd has measured it

@@ -288,12 +288,44 @@ TEST(Verdict, AStepOfAScriptKeepsOnlyItsOwnLimitUntilItsJobIsOutOfTime) {
     spec.job.spec.warn_signal = 10;
     spec.job.spec.warn_before_s = 20;
     FakeJob job;
+    job.lease.confirmed_ms = 200'000;  // its worker stays in contact
     job.script[200'000] = [&] { job.orders = "earliest 0\nlimit 60\n"; };
     supervise(spec, &job);
     EXPECT_EQ(job.signals,
               own_limit_s != 0 ? "10@40000 15@90000 9@120000 " : "10@40000 15@200000 9@230000 ");
     EXPECT_EQ(job.outcome, "TIMEOUT");
   }
+}
+
+// A script's step with an inherited limit of 60 s, whose worker has no contact from `silent_ms`
+// until it gives these orders after 200 s.
+std::string signals_of_step_in_outage(xce::Launch launch, int64_t silent_ms, const char* orders) {
+  ShepherdSpec spec = step_spec(0);
+  spec.job.by_verdict = true;
+  JobOptions options;
+  options.launch = launch;
+  spec.job.spec.options = std::move(options);
+  FakeJob job;
+  job.logs_sigcont = true;
+  job.lease.confirmed_ms = silent_ms;
+  job.script[200'000] = [&] {
+    job.orders = orders;
+    job.lease.confirmed_ms = 1'000'000;
+  };
+  job.script[300'000] = [&] { job.end = ProcessEnd{}; };
+  supervise(spec, &job);
+  return job.signals + job.outcome;
+}
+
+TEST(Verdict, AStepWithoutTasksPausesPastItsJobsLimitUntilItsWorkerHasContact) {
+  const xce::Launch program = xce::Launch::kProgram;
+  EXPECT_EQ(signals_of_step_in_outage(program, 5000, "limit 600\n"),
+            "19@60000 18@200000 COMPLETED");
+  EXPECT_EQ(signals_of_step_in_outage(program, 55'000, "limit 600\n"),
+            "19@65000 18@200000 COMPLETED");
+  EXPECT_EQ(signals_of_step_in_outage(program, 5000, "earliest 0\nlimit 60\n"),
+            "19@60000 18@200000 15@200000 18@200000 9@230000 TIMEOUT");
+  EXPECT_EQ(signals_of_step_in_outage(xce::Launch::kTasks, 5000, "limit 600\n"), "COMPLETED");
 }
 
 TEST(Verdict, ANoticeDelaysTheSignalsUntilItsEndOrAnotherOrder) {

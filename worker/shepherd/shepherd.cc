@@ -91,9 +91,10 @@ class Shepherd final : private ShepherdedJob {
   bool run(bool reusable);
 
  private:
+  const LeaseReader& lease_reader();
   Wakeup wait(int64_t timeout_ms) override;
   std::string read_orders() override;
-  std::optional<Lease> read_lease() override { return lease_->read(); }
+  std::optional<Lease> read_lease() override { return lease_reader().read(); }
   void answer(stream::StopKind verdict) override { requests_.send({verdict, ""}); }
   void mark_tasks(stream::StopKind kind) override;
   Start look_at_start() override;
@@ -147,7 +148,7 @@ class Shepherd final : private ShepherdedJob {
   ShepherdSpec spec_;
   std::unique_ptr<JobCgroup> cgroup_;
   std::unique_ptr<JobStart> start_;
-  std::optional<LeaseReader> lease_;  // of a job with a lease
+  std::optional<LeaseReader> lease_;  // see lease_reader()
   pid_t guard_ = 0;  // this process's parent, of a job with a lease
   UniqueFd control_, signal_fd_;
   stream::StopSocket requests_;
@@ -163,11 +164,16 @@ class Shepherd final : private ShepherdedJob {
   uint64_t cgroup_peak_kb_ = 0;
 };
 
+const LeaseReader& Shepherd::lease_reader() {
+  if (!lease_)
+    lease_.emplace(data_dir_, SharedLease::Name{spec_.lease_segment, spec_.lease_cookie});
+  return *lease_;
+}
+
 bool Shepherd::run(bool reusable) {
   const bool readable = decode_spec(read_small_file(job_dir_ + "/" + kSpecFile), &spec_);
   if (readable && spec_.leased()) {
-    lease_.emplace(data_dir_, SharedLease::Name{spec_.lease_segment, spec_.lease_cookie});
-    guard_ = start_guarded(*lease_, spec_);
+    guard_ = start_guarded(lease_reader(), spec_);
     if (guard_ == 0) return fail({code::kGuardStartFailed(), 1});
   }
   prctl(PR_SET_CHILD_SUBREAPER, 1);
