@@ -85,6 +85,10 @@ void TaskStops::await_stop_of_allocation(Session& session, TaskSignals* signals)
   }
 }
 
+void TaskStops::await_script(Session& session) {
+  if (owes_verdict_ && is_in_script()) script_->await_verdict(session);
+}
+
 void TaskStops::note_refusal(Session& session) {
   if (is_in_allocation_) await_stop_of_allocation(session, /*signals=*/nullptr);
 }
@@ -92,7 +96,7 @@ void TaskStops::note_refusal(Session& session) {
 // A script that is stopped by order or at its time limit gets the tasks' own code, so that its
 // handler can tell whether they have saved their state.
 int TaskStops::finish(Session& session, TaskSignals* signals, int tasks_code) {
-  if (owes_verdict_ && is_in_script()) script_->await_verdict(session);
+  await_script(session);
   if (owes_verdict_ && is_in_allocation_) await_stop_of_allocation(session, signals);
   for (const int taken : signals->take()) note_signal(taken);
   if (tasks_code != 0) return tasks_code;

@@ -37,6 +37,9 @@ class TaskStops {
   // Only a host's record says that its tasks have ended. `was_linked`: xce_step had connected.
   void note_missing_ends(const Job& record, bool was_linked, const std::string& host);
 
+  // Waits until the script may see the effects of the stops that were noted so far.
+  void await_script(Session& session);
+
   // To be called before the command reports that its step was refused.
   void note_refusal(Session& session);
 

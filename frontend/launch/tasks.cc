@@ -433,6 +433,9 @@ void TaskRunner::hear(uint32_t host, const Message& message) {
     case Message::kOutput:
       return output_->take(message.rank, message.value == 2 ? 2 : 1, message.bytes);
     case Message::kEnded: return take_end(message);
+    case Message::kMarked:  // the script may be reading the output that follows
+      take_mark(host, message.bytes);
+      return stops_->await_script(session_);
     case Message::kAbort:
       note_failure(message.rank, status & 0xff, 0);
       if (abort_code_ == 0) abort_code_ = status & 0xff;

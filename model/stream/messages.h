@@ -14,6 +14,8 @@
 //   kAbort      of the task    exit code               the task asks that all end
 //   kGather                    1: the last piece       a piece of what its tasks tell the others
 //   kGroupPart                 1: the last piece       a piece of its part: see groups.h
+//   kMarked                                            a StopKind that stops the job. It precedes
+//                                                      all output that the stop may have caused
 //   kMpiBegan                                          the first task here has initialized MPI
 //   kRelay      receiving host 1: the last piece       a piece of a message to another host
 //
@@ -69,7 +71,8 @@ struct Message {
     kPortOpen,
     kPortData,
     kPortCredit,
-    kPortReset
+    kPortReset,
+    kMarked
   };
   Kind kind = kHello;
   uint32_t rank = 0, value = 0;

@@ -90,6 +90,8 @@ class Step {
   void start();
   void wait_for(Task* task, uint32_t rank, Turn* turn);
   void take(uint32_t rank, uint32_t stream, std::string_view bytes);
+  void take_mark(int value);
+  void read_marks();
   void read_signals();
   void reap();
   void tell_ends();
@@ -190,6 +192,7 @@ void Step::start() {
 void Step::take(uint32_t rank, uint32_t stream, std::string_view bytes) {
   if (left_) return;
   if (uplink_) {
+    read_marks();
     uplink_->link().send(stream::encode({Message::kOutput, rank, stream, std::string(bytes)}));
     return;
   }
@@ -208,11 +211,28 @@ void Step::wait_for(Task* task, uint32_t rank, Turn* turn) {
   turn->add(task->pmi_fd(), POLLIN, [this, task, rank] { listen_to_pmi(task, rank); });
 }
 
+void Step::take_mark(int value) {
+  const stream::StopKind kind = stream::stop_kind_of(static_cast<uint32_t>(value));
+  if (kind <= mark_) return;
+  mark_ = kind;
+  if (uplink_ && !left_ && stream::stops_job(kind))
+    uplink_->link().send(stream::encode({Message::kMarked, 0, 0, {static_cast<char>(kind)}}));
+}
+
+// It leaves the other signals pending, because they must wake run().
+void Step::read_marks() {
+  sigset_t mark;
+  sigemptyset(&mark);
+  sigaddset(&mark, kMarkSignal);
+  const timespec no_wait{};
+  for (siginfo_t info; sigtimedwait(&mark, &info, &no_wait) == kMarkSignal;)
+    if (info.si_code == SI_QUEUE) take_mark(info.si_value.sival_int);
+}
+
 void Step::read_signals() {
   signalfd_siginfo info;
   while (read(signal_fd_, &info, sizeof info) == sizeof info) {
-    if (info.ssi_signo == kMarkSignal && info.ssi_code == SI_QUEUE)
-      mark_ = std::max(mark_, stream::stop_kind_of(static_cast<uint32_t>(info.ssi_int)));
+    if (info.ssi_signo == kMarkSignal && info.ssi_code == SI_QUEUE) take_mark(info.ssi_int);
     if (info.ssi_signo == SIGTERM && static_cast<pid_t>(info.ssi_pid) != shepherd_)
       got_foreign_sigterm_ = true;
   }

@@ -78,11 +78,22 @@ class StoppedStepTest(VerdictCase):
         shepherd = self.freeze_script_shepherd()
         self.faults.pause_worker("n2")
         send(pid_in("step_shepherd"), signal.SIGTERM)
-        self.prints(job_id, "saved\n")
         self.host_is("n2", "UNREACHABLE")
+        self.assertNotIn("saved", output(job_id))
         self.assertNotIn("returned", output(job_id))
         send(shepherd, signal.SIGCONT)
         self.prints(job_id, "returned 143")
+        self.faults.repair()
+        self.reaches(job_id, "LOST")
+
+    def test_a_script_that_reads_its_step_through_a_pipe_does_not_complete(self) -> None:
+        lingers = "trap 'echo saved; sleep 1000' TERM; cut -d' ' -f4 /proc/$PPID/stat > shepherd"
+        pathlib.Path("lingers").write_text(f"{lingers}; while :; do sleep 1 & wait; done")
+        job_id = self.start("--no-requeue", f"echo up; mkfifo p; {SRUN} sh lingers >p & read x <p")
+        step_shepherd = pid_in("shepherd")
+        self.faults.pause_worker("n2")
+        send(step_shepherd, signal.SIGTERM)
+        wait_for("the script has returned", lambda: "returned" in output(job_id))
         self.faults.repair()
         self.reaches(job_id, "LOST")
 
@@ -148,6 +159,15 @@ class StoppedStepTest(VerdictCase):
         self.assertNotIn("returned", output(job_id))
         pathlib.Path("go").touch()
         self.reaches(job_id, "TIMEOUT")
+
+    def test_a_step_without_tasks_pauses_past_the_limit_while_its_worker_is_silent(self) -> None:
+        step = "xce run --job $XCE_JOB_ID --host n2 -- sh -c 'echo $$ > step; exec sleep 1000'"
+        job_id = self.submit("--hosts n1,n2 --nodes 2 --time 15s", f"{step} & {UNTIL_GO}")
+        stat = f"/proc/{pid_in('step')[0]}/stat"
+        self.faults.pause_worker("n2")
+        wait_for("the step is paused", lambda: ") T " in text_of(stat))
+        self.faults.repair()
+        wait_for("the step has ended", lambda: not text_of(stat))
 
     def test_a_handler_can_start_a_step_after_the_time_limit(self) -> None:
         job_id = self.start("-t 10 --grace=100", f"{SRUN} sh task; {UNTIL_GO}; {SRUN} true")
