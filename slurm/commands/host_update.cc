@@ -105,6 +105,7 @@ absl::StatusOr<std::vector<HostEviction>> evictions_from(cli::Session& session,
   std::vector<HostEviction> evictions(2);
   evictions[0].control.action = JobAction::kRequeue;
   evictions[1].control.action = JobAction::kKill;
+  for (HostEviction& eviction : evictions) eviction.control.failure = TaskFailure{host};
   RETURN_IF_ERROR(session.all_jobs(filter, [&evictions](const Job& job) {
     evictions[job.spec.requeue ? 0 : 1].jobs.push_back(
         {absl::StrCat(job.id), job.id, false, job.state});

@@ -7,6 +7,7 @@
 #include "model/codes/reasons.h"
 #include "model/codes/scheduler.h"
 #include "model/codes/site.h"
+#include "model/codes/unfenced.h"
 #include "model/codes/worker.h"
 
 namespace xce::slurm {
@@ -46,7 +47,7 @@ Why why_of(const Job& job) {
   if (has_hosts(job.state) && job.attempts->stop == StopCause::kTimeLimit) return Why::kTimeLimit;
   if (is_ended(job.state) && has_failed_prolog(job)) return Why::kNone;
   if (job.why != Why::kNone) return job.why;
-  if (job.reason.is(code::kWaitingForPredecessor)) return Why::kDependency;
+  if (job.reason.is(code::kWaitingForPredecessor, code::kWaitingForOwnRun)) return Why::kDependency;
   if (job.reason.is(code::kWaitingForEarlierSteps)) return Why::kNone;
   switch (job.state) {
     case JobState::kHeld: return job.admin_hold ? Why::kHeldByAdmin : Why::kHeld;

@@ -283,6 +283,10 @@ inline constexpr Rule kPausingLeases{kVersion08};
 inline constexpr Rule kSlurmJobsRestart{kVersion08};
 // Only attempts that were lost or hung count against kMaxLostStarts.
 inline constexpr Rule kCountLostAttempts{kVersion08};
+// An administrator who sets a host down makes its attempts end as LOST (lost_hosts.h).
+inline constexpr Rule kHostsSetDown{kVersion08};
+// A job waits for an ended dependency that may still be running (unfenced.h).
+inline constexpr Rule kDependentsAwaitProof{kVersion08};
 
 }  // namespace rule
 

@@ -23,7 +23,10 @@ Job& take_out(ApplyContext& context, JobId first, uint32_t count) {
   const Job& record = *std::as_const(jobs).find(first);
   const bool told = record.modify_index == context.index;
   const JobId behind = first + count, end = record.id + record.tasks;
+  const JobId awaited = record.awaits_earlier_run ? record.attempts->predecessor : 0;
   Job& out = jobs.take_out(first, count);
+  if (awaited != 0) context.tables.successors.insert({awaited, first});
+  if (awaited != 0 && behind < end) context.tables.successors.insert({awaited, behind});
   if (told) context.jobs.insert(first);
   if (told && behind < end) context.jobs.insert(behind);
   return out;

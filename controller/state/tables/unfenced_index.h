@@ -28,9 +28,11 @@ class UnfencedIndex {
   bool has(JobId job, uint32_t attempt) const {
     return attempts_.find({job, attempt}) != attempts_.end();
   }
-  bool has(JobId job) const {
+  bool has(JobId job) const { return job != 0 && first_from(job) == job; }
+  // The job with the lowest ID from this one on, or 0.
+  JobId first_from(JobId job) const {
     const auto first = attempts_.lower_bound({job, 0});
-    return first != attempts_.end() && first->first == job;
+    return first == attempts_.end() ? 0 : first->first;
   }
   // The job with the highest ID below `below` that has this name hash, or 0.
   JobId newest_named(uint64_t name_hash, JobId below) const {

@@ -234,7 +234,7 @@ def a_host_is_drained_downed_and_resumed(folder: pathlib.Path) -> None:
     expect(folder, shown, "draining fan")
     down = {"state": ["DOWN"], "reason": "fire"}
     same(error_numbers(ask("POST", path, down, key="down")), (200, []))
-    await_state(folder, lost, "CANCELLED")
+    await_state(folder, lost, "NODE_FAIL")
     await_state(folder, kept, "PENDING")
     for _ in range(2):
         same(error_numbers(ask("POST", path, {"state": ["RESUME"]})), (200, []))

@@ -85,7 +85,7 @@ def administration(folder: pathlib.Path) -> None:
     cases.sh(f"scontrol update stepid={job}.0 timelimit=2", folder)
     expect(folder, f"squeue -h -s {job}.0 -o %l", "2:00")
     cases.sh("scontrol update nodename=n3 state=down reason=test", folder)
-    await_state(folder, job, "CANCELLED")
+    await_state(folder, job, "NODE_FAIL")
     cases.sh("scontrol update nodename=n3 state=resume", folder)
     job = submit(folder, "-w n3 --wrap 'sleep 600'")
     await_state(folder, job, "RUNNING")

@@ -490,7 +490,29 @@ Verdict check_room(const Request& request, const Tasks& of) {
       check(tables, request.command.who, job.spec.user, tables.jobs.live().use_of(job, more)));
 }
 
+// Such a kill or requeue names a host in JobControl::failure, which older controllers ignore.
+bool sets_host_down(const Request& request) {
+  const JobControl& control = request.control;
+  return !control.failure->host.empty() && request.follows(rule::kHostsSetDown) &&
+         (control.action == JobAction::kKill || control.action == JobAction::kRequeue);
+}
+
+// The job may have left the host since the caller listed it.
+Verdict lose_with_host(const Request& request, const Tasks& of) {
+  if (!has_right(request.command.who, authz::Right::kHosts))
+    return refused(code::kHostControlNeedsAdmin());
+  const std::string& name = request.control.failure->host;
+  const auto is_there = [&name](const Alloc& alloc) { return alloc.host == name; };
+  if (of.job.spec.step || !has_hosts(of.job.state) ||
+      std::none_of(of.job.allocs.begin(), of.job.allocs.end(), is_there))
+    return unchanged();
+  if (!request.is_dry())
+    set_host_down_for(request.context, own(request, of), *request.context.tables.hosts.find(name));
+  return changed();
+}
+
 Verdict act_on(const Request& request, const Tasks& of) {
+  if (sets_host_down(request)) return lose_with_host(request, of);
   if (request.is_downstream && is_waiting(of.job.state)) return keep_waiting(request, of);
   if (Verdict no = check_room(request, of); no.status) return no;
   control_steps(request, of.job);

@@ -16,6 +16,7 @@
 #include "model/codes/jobs.h"
 #include "model/codes/reasons.h"
 #include "model/codes/site.h"
+#include "model/codes/unfenced.h"
 
 namespace xce::state::controls {
 namespace {
@@ -99,7 +100,7 @@ Verdict hold(const Request& request, const Tasks& of) {
 }
 
 // An administrator's release also lifts the owner's hold. A job without a hold is released from the
-// wait for its predecessor, but never from the wait for its own steps.
+// wait for its predecessor, but never from the wait for its own steps or its own earlier run.
 Verdict release(const Request& request, const Tasks& of) {
   const Tables& tables = request.context.tables;
   if (of.job.state == JobState::kPending) return unchanged();
@@ -109,6 +110,8 @@ Verdict release(const Request& request, const Tasks& of) {
     return refused(code::kJobHeldByAdmin(label(of)));
   if (!held && (awaits_lost_steps(of.job) || !tables.jobs.steps_of(of.first).empty()))
     return refused(of, code::kEarlierStepsStillEnding);
+  if (!held && of.job.attempts->predecessor == of.job.id)
+    return refused(of, code::kEarlierRunMayContinue);
   JobSpec spec = of.job.spec;
   if (waits)
     if (Result r = admit_next(request, of, {Route::kRelease, request.command.who}, spec); r.status)

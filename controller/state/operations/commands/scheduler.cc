@@ -151,6 +151,14 @@ int place_one(ApplyContext& context, const Dispatch& item, uint64_t term) {
     return E_XCE_STALE;
   if (end_if_overdue(context, item.job)) return E_XCE_STALE;
   if (avoid_personal_hosts(context, item.job, item.allocs)) return E_XCE_STALE;
+  if (const AwaitedRun run = unfenced_dependency(context.tables, item.job); run.job != 0) {
+    const Job& record = *context.tables.jobs.find(item.job);
+    await_predecessor(context,
+                      run.by_all_tasks ? take_out(context, record.id, record.tasks)
+                                       : take_out(context, item.job, 1),
+                      run.job);
+    return E_XCE_STALE;
+  }
   Job& placed = take_out(context, item.job, 1);
   if (const JobId namesake = unfenced_namesake(context.tables, placed); namesake != 0) {
     await_predecessor(context, placed, namesake);

@@ -250,7 +250,7 @@ void check_precedence(Scene& scene, const JobFacts& job) {
     // A script on a frozen host can outlast its attempt, but it then holds no hosts.
     if (script != nullptr && !script->alive())
       used += earlier(std::min(script->ended, attempt.released), script->started);
-    if (attempt.requeued || attempt.overlap_accepted) used = 0;
+    if (attempt.requeued) used = 0;
   }
   if (used < (spec.time_limit_s + 1) * kSecond) return;
   const auto& queues = scene.state.queues();

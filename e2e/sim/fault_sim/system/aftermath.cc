@@ -56,8 +56,8 @@ std::optional<JobAction> help_for(const Scene& scene, const JobFacts& job,
        !fits_in_racks(scene.setup, record.spec, unusable_for(scene, record.spec, dead))))
     return JobAction::kKill;
   const bool only_waits = record.awaits_earlier_run && !record.user_hold && !record.admin_hold;
-  // A host that never returns cannot report that a singleton's predecessor has stopped.
-  const bool waits_in_vain = some_dead && record.spec.name == kSingletonName;
+  // A host that never returns cannot report that a predecessor has stopped.
+  const bool waits_in_vain = some_dead && !record.spec.dependencies.empty();
   if (record.state == JobState::kHeld && (!only_waits || waits_in_vain)) return JobAction::kRelease;
   if (record.desired == Desired::kSuspend) return JobAction::kResume;
   return std::nullopt;

@@ -6,11 +6,34 @@ namespace xce::sim {
 namespace {
 
 constexpr uint64_t kMomentAfterThaw = 200 * kMs;
+constexpr uint64_t kOverdueLease = 10 * kSecond;  // of a step past its job's time limit
+
+// A dependency does not keep its job from being requeued.
+void check_dependencies(Scene& scene, const AttemptFacts& attempt) {
+  if (scene.history.jobs.at(attempt.job).released_early) return;
+  for (const Dependency& dependency : attempt.spec.dependencies) {
+    const auto target = scene.history.jobs.find(dependency.job);
+    if (dependency.kind == DependencyKind::kAfter || target == scene.history.jobs.end() ||
+        !is_ended(target->second.record.state) || target->second.attempts.empty())
+      continue;
+    const AttemptFacts& last = target->second.attempts.rbegin()->second;
+    const Execution* const other = last.any_alive();
+    if (last.released < attempt.placed && other != nullptr && other->running())
+      scene.findings.broken(Rule::kSuccessor, "job ", attempt.job, " starts while job ",
+                            dependency.job, ", on which it depends, still runs on ", other->host);
+  }
+}
+
+// By a clock that runs 10% fast. A wrong clock can shorten the limit that a step inherits.
+bool may_be_overdue(const Scene& scene, const AttemptFacts& attempt) {
+  return attempt.shortest_limit_s != 0 &&
+         (scene.world.now() - attempt.placed >= attempt.shortest_limit_s * kSecond / 11 * 10 ||
+          scene.troubles.any(Trouble::kClock, "", 0));
+}
 
 }  // namespace
 
 const AttemptFacts* ExecutionChecks::replacement_of(const AttemptFacts& attempt) const {
-  if (attempt.overlap_accepted) return nullptr;
   for (const auto& [number, other] : scene_.history.jobs.at(attempt.job).attempts)
     if (number > attempt.number && !other.executions.empty()) return &other;
   return nullptr;
@@ -25,12 +48,13 @@ void ExecutionChecks::started(const AttemptFacts& attempt, const Execution& exec
     scene_.findings.broken(Rule::kOverlap, attempt.name(), " starts on ", execution.host,
                            " after attempt ", later->number, " has started");
   for (const auto& [number, old] : scene_.history.jobs.at(attempt.job).attempts) {
-    if (number >= attempt.number || old.overlap_accepted) continue;
+    if (number >= attempt.number) continue;
     for (const Execution& other : old.executions)
       if (other.running())
         scene_.findings.broken(Rule::kOverlap, attempt.name(), " starts while attempt ", number,
                                " still runs on ", other.host);
   }
+  if (!execution.is_step) check_dependencies(scene_, attempt);
   const bool singleton = attempt.spec.name == kSingletonName;
   if (attempt.spec.options->calendar.empty() && !singleton) return;
   const JobFacts& own = scene_.history.jobs.at(attempt.job);
@@ -59,6 +83,8 @@ void ExecutionChecks::stopped(const AttemptFacts& attempt, const Execution& exec
     return;
   for (const Silence& silence : scene_.troubles.silences(execution.host, now)) {
     if (attempt.spec.recovery->expedite && silence.length != 0) return;
+    if (execution.is_step && may_be_overdue(scene_, attempt) && silence.may_outlast(kOverdueLease))
+      return;
     if (attempt.spec.requeue && silence.may_outlast(scene_.setup.lease_ms * kMs)) return;
   }
   scene_.findings.broken(Rule::kHealthyJob, attempt.name(), " is paused on ", execution.host,

@@ -72,7 +72,7 @@ struct AttemptFacts {
   uint64_t signal_owed_since = 0;
   bool notice_ended = false;       // by the controllers, while its script may have been running
   bool reservation_ended = false;  // or was removed
-  bool overlap_accepted = false;   // a user released the job while it waited for this attempt
+  bool host_set_down = false;      // by an administrator
 
   const Execution* script() const {
     const auto found = std::find_if(executions.begin(), executions.end(),

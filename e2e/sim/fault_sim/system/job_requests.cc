@@ -156,6 +156,11 @@ std::string control_job(Caller& caller, EventKind kind, Sender sender) {
   }
   if (kind == EventKind::kKill && caller.random.one_in(4)) control.signal = SIGKILL;
   if (control.signal != 0) details = absl::StrCat(" --signal ", control.signal);
+  if (kind == EventKind::kKill && control.signal == 0 && caller.is_admin() && caller.job % 2 == 0 &&
+      job != nullptr && has_hosts(job->state)) {
+    control.failure = TaskFailure{job->allocs.hosts().back()};
+    details = absl::StrCat(" because ", control.failure->host, " is set down");
+  }
   const uint64_t began = caller.scene.world.now();
   const bool in_job = sender == Sender::kJob || sender == Sender::kSignalHandler;
   const bool twice = !in_job && caller.random.one_in(4);

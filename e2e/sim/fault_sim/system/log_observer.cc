@@ -263,9 +263,6 @@ void LogObserver::accepted_control(const Command& command, const JobControl& con
     job.open_attempt()->signals_sent.push_back(static_cast<int>(control.signal));
   if (is_requeue(control.action)) changes_.requeued.insert(id);
   if (is_requeue(control.action)) awaited_.erase(id);
-  if (control.action == JobAction::kRelease &&
-      (job.record.attempts->predecessor == id || changes_.requeued.count(id) != 0))
-    for (auto& [number, earlier] : job.attempts) earlier.overlap_accepted = true;
   if (admin) {
     changes_.by_admin.insert(id);
     job.touched_by_admin = job.touched_by_admin || control.modify_mask != 0;
@@ -291,6 +288,8 @@ void LogObserver::accepted_order(JobFacts& job, const JobControl& control, bool 
   AttemptFacts& attempt = job.open_attempt() != nullptr ? *job.open_attempt() : none;
   switch (control.action) {
     case JobAction::kKill:
+      attempt.host_set_down = attempt.host_set_down || !control.failure.empty();
+      if (!control.failure.empty()) return;
       attempt.signalled = true;
       if (control.signal != 0 && control.signal != SIGKILL) return;
       attempt.cancelled = scene_.world.now();

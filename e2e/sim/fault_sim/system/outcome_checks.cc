@@ -119,7 +119,7 @@ std::string needless_stop(const Scene& scene, const AttemptFacts& attempt,
   const Execution* const script = attempt.script();
   const uint64_t now = scene.world.now();
   if (recorded.state == JobState::kLost)
-    return may_lose_any(scene, attempt) || had_failed_gpu(scene, attempt)
+    return attempt.host_set_down || may_lose_any(scene, attempt) || had_failed_gpu(scene, attempt)
                ? ""
                : "none of its hosts or GPUs was lost";
   if (recorded.state == JobState::kKilled) {
@@ -304,9 +304,9 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
     scene.findings.broken(Rule::kEpilog, attempt.name(), " is over before its epilog on ",
                           *attempt.epilogs_owed.begin());
   check_epilog_on_each_host(scene, attempt);
-  const bool result_may_be_lost =
-      may_lose(scene, attempt, attempt.hosts[0]) ||
-      (timed_out(attempt, recorded) && scene.troubles.any_on(attempt.hosts[0], attempt.placed));
+  const bool result_may_be_lost = may_lose(scene, attempt, attempt.hosts[0]) ||
+                                  ((attempt.host_set_down || timed_out(attempt, recorded)) &&
+                                   scene.troubles.any_on(attempt.hosts[0], attempt.placed));
   if (own_exit_code(scene, attempt) == 0 && !attempt.requeued && attempt.cancelled == 0 &&
       !result_may_be_lost && (recorded.state != JobState::kCompleted || !is_ended(job.state)))
     return scene.findings.broken(Rule::kCompletedJob, attempt.name(), " exited with 0, but it is ",

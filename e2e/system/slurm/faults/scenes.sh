@@ -53,7 +53,7 @@ mkdir gone
 scene "the current folder is deleted" \
   "$(cd gone && rmdir ../gone && { sbatch --wrap true 2>/dev/null || echo refused; })"
 
-# The final state is a documented difference: NODE_FAIL in Slurm, and CANCELLED in XCE.
+first_run() { sacct -D -X -n -P -j "$1" -o State | head -n 1; }
 lose_host() { # OPTION: prints the job's fate after its only host is declared down
   local job host
   job=$(batch "$1" -o /dev/null --wrap 'sleep 600')
@@ -62,7 +62,9 @@ lose_host() { # OPTION: prints the job's fate after its only host is declared do
   scontrol update NodeName="$host" State=DOWN Reason=test
   await "! squeue -h -j $job -o %N | grep -qx $host"
   fate "$job" | grep Restarts
-  [ -n "$(squeue -h -j "$job" -o %T)" ] || echo ended
+  [ -n "$(squeue -h -j "$job" -o %T)" ] || fate "$job" | grep State
+  await "first_run $job | grep -qvE 'PENDING|RUNNING'"
+  first_run "$job"
   scancel "$job"
 }
 scene "a host goes down" "$(lose_host --comment=restarts)"

@@ -8,6 +8,7 @@
 #include "controller/state/operations/jobs/attempts/unfenced.h"
 #include "controller/state/operations/site/reservations.h"
 #include "model/codes/reasons.h"
+#include "model/codes/unfenced.h"
 
 namespace xce::state {
 namespace {
@@ -15,6 +16,7 @@ namespace {
 CodedText wait_reason(const Job& job) {
   const JobId predecessor = job.attempts->predecessor;
   if (predecessor == 0 || awaits_lost_steps(job)) return code::kWaitingForEarlierSteps();
+  if (predecessor == job.id) return code::kWaitingForOwnRun();
   return code::kWaitingForPredecessor(predecessor);
 }
 

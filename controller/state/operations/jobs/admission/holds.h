@@ -27,7 +27,7 @@ void apply_holds(ApplyContext& context, Job& job);
 // The same for a job whose attempt is over. `reason`: why it waits again.
 void apply_holds_after_attempt(ApplyContext& context, Job& job, CodedText reason);
 
-// Lets a waiting job of one task wait for the job `predecessor`.
+// Lets a waiting record wait for the job `predecessor`.
 void await_predecessor(ApplyContext& context, Job& job, JobId predecessor);
 // Whether a --no-kill job waits for the steps that its last attempt has left on a lost host.
 inline bool awaits_lost_steps(const Job& job) {

@@ -97,16 +97,13 @@ TEST_F(LateResults, UndoNeitherARequeueNorARestart) {
   EXPECT_EQ(state_after(requeued, JobState::kCompleted), JobState::kPending);
 }
 
-TEST_F(LateResults, ARequeueWaitsForTheRealEndUnlessItIsReleased) {
-  const JobId id = start(a_job(), {"n1"}), released = start(a_job(), {"n1"});
+TEST_F(LateResults, ARequeueWaitsForTheRealEnd) {
+  const JobId id = start(a_job(), {"n1"});
   lose();
   const Report real_end = result(id, JobState::kKilled);
-  for (const JobId each : {id, released}) {
-    ASSERT_EQ(order(alice(), JobAction::kRequeue, each), 0);
-    EXPECT_EQ(job(each).state, JobState::kHeld);
-  }
-  ASSERT_EQ(order(alice(), JobAction::kRelease, released), 0);
-  EXPECT_EQ(job(released).state, JobState::kPending);
+  ASSERT_EQ(order(alice(), JobAction::kRequeue, id), 0);
+  EXPECT_EQ(order(root(), JobAction::kRelease, id), E_XCE_INVALID);
+  EXPECT_EQ(job(id).state, JobState::kHeld);
   notify("n1", {real_end});
   EXPECT_EQ(job(id).state, JobState::kPending);
 }

@@ -193,6 +193,23 @@ void end_overdue(ApplyContext& context, Job& job) {
   end_script(context, job, {JobState::kTimeout, Why::kTimeLimit, context.now_ms, reason});
 }
 
+// Whether the job is being stopped for this host, and nothing is gained by waiting for it.
+bool ends_with_host(const Tables& tables, const Job& job, const Host& host) {
+  return tables.follows(rule::kHostsSetDown) && job.reason.is(code::kBeingKilledHostLost) &&
+         job.attempts->lost_host == host.attrs.name && !job.spec.requeue &&
+         !tables.requeue_wanted.contains(job.id) && !is_completing(job);
+}
+
+void abandon_part(ApplyContext& context, Job& job, Host& host) {
+  const IdSet steps = context.tables.jobs.steps_of(job.id);  // a copy: some end here
+  for (const JobId id : steps) {
+    Job& step = context.tables.jobs.at(id);
+    if (has_hosts(step.state) && step.allocs.front().host == host.attrs.name)
+      lose_step(context, step, host.attrs.name, /*proven=*/false);
+  }
+  if (job.allocs.front().host == host.attrs.name) lose_part(context, job, host, /*proven=*/false);
+}
+
 }  // namespace
 
 void on_unreachable(ApplyContext& context, Host& host) {
@@ -202,6 +219,7 @@ void on_unreachable(ApplyContext& context, Host& host) {
     if (!has_hosts(job.state)) continue;
     if (may_abandon(context.tables, job)) abandon(context, job);
     if (job.spec.step) continue;
+    if (host.drained && ends_with_host(context.tables, job, host)) abandon_part(context, job, host);
     if (job.attempts->unconfirmed) blame_unreachable_host(context, job);
     context.unsettled.insert(id);
   }
@@ -247,6 +265,17 @@ void give_up_host(ApplyContext& context, Host& host, HostAction evidence) {
       drop_host(context, job, host);
   }
   fence_host(context, host);  // it is about to be removed
+}
+
+void set_host_down_for(ApplyContext& context, Job& job, Host& host) {
+  if (stop_cause(context.tables, job) == StopCause::kNone && !script_has_ended(job)) {
+    stop_for_host(job, host.attrs.name);
+    context.touch(job);
+    stop_steps_with_script(context, job);
+  }
+  context.unsettled.insert(job.id);
+  if (host.state >= HostState::kUnreachable && ends_with_host(context.tables, job, host))
+    abandon_part(context, job, host);
 }
 
 void abandon_cancelled(ApplyContext& context, Job& job) {

@@ -16,6 +16,10 @@ void on_reboot(ApplyContext& context, Host& host);
 // kGiveUp, kFenced, kRemoveLost, kOverdue or kTimeOut. After kRemoveLost, no job holds the host.
 void give_up_host(ApplyContext& context, Host& host, HostAction evidence);
 
+// An administrator has set one of the job's hosts down. The attempt is stopped with its grace
+// period, and ends as LOST. Unless it may restart, it does not wait for that host to answer.
+void set_host_down_for(ApplyContext& context, Job& job, Host& host);
+
 // Ends the parts of a cancelled job or step that run on unreachable hosts.
 void abandon_cancelled(ApplyContext& context, Job& job);
 

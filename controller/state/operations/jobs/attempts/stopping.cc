@@ -115,4 +115,14 @@ void fail_attempt(ApplyContext& context, Job& job, const std::string& host) {
   stop_steps(context, job);
 }
 
+void stop_for_host(Job& job, const std::string& host) {
+  job.desired = Desired::kKill;
+  job.kill_signal = 0;
+  job.reason = code::kBeingKilledHostLost(host);
+  edit_attempts(job, [&host](AttemptLog& log) {
+    log.stop = StopCause::kHostLost;
+    log.lost_host = host;
+  });
+}
+
 }  // namespace xce::state

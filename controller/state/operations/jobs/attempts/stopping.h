@@ -33,6 +33,8 @@ void end_notice(ApplyContext& context, Job& job);
 void kill_attempt(ApplyContext& context, Job& job);
 // The attempt has lost a host: everything that still runs is killed at once.
 void fail_attempt(ApplyContext& context, Job& job, const std::string& host);
+// Records the same cause, but leaves the script its grace period. It does not stop the steps.
+void stop_for_host(Job& job, const std::string& host);
 
 }  // namespace xce::state
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/hash.h"
+#include "controller/state/operations/jobs/admission/holds.h"
 #include "controller/state/operations/jobs/attempts/attempt_log.h"
 
 namespace xce::state {
@@ -57,6 +58,41 @@ JobId namesake_with_steps(const Tables& tables, const Job& job) {
     if (other == nullptr || has_hosts(other->state) || tables.jobs.steps_of(*id).empty()) continue;
     if (*id == job.id || (tasks_run_together && other->array_id == job.array_id)) continue;
     if (other->spec.user == job.spec.user && other->spec.name == job.spec.name) return *id;
+  }
+  return 0;
+}
+
+// The lowest ID from `first` on of a job that may have an unfenced run or a remaining step, or 0.
+JobId next_remaining(const Tables& tables, JobId first) {
+  const JobId unfenced = tables.unfenced.first_from(first);
+  const auto with_steps = tables.ended_with_steps.lower_bound(first);
+  if (with_steps == tables.ended_with_steps.end()) return unfenced;
+  return unfenced == 0 ? *with_steps : std::min(unfenced, *with_steps);
+}
+
+uint32_t index_of_task(const Tables& tables, JobId id) {
+  const Job& record = *tables.jobs.find(id);
+  return record.tasks == 1 ? record.array_index : part_of(record, id, 1).array_index;
+}
+
+// The tasks of an array have consecutive IDs, from its own on.
+JobId remaining_target(const Tables& tables, const Dependency& dependency, JobId dependent) {
+  const JobId named = dependency.job;
+  const bool pairs_tasks =
+      dependency.kind == DependencyKind::kAfterCorr && tables.jobs.find(dependent)->array_id != 0;
+  for (JobId id = next_remaining(tables, named); id != 0; id = next_remaining(tables, id + 1)) {
+    tables.count_progress();
+    const Job* const target = tables.jobs.find(id);
+    if (id != named && (dependency.one_task || (target != nullptr && target->array_id != named)))
+      break;
+    if (target == nullptr) {  // archived. After a snapshot, only its unfenced runs are known
+      if (id == named && tables.unfenced.has(id)) return id;
+      if (tables.jobs.of_array(named).empty()) break;
+      continue;
+    }
+    const bool is_partner = !pairs_tasks || target->array_id == 0 ||
+                            target->array_index == index_of_task(tables, dependent);
+    if (is_partner && is_ended(target->state) && may_still_run(tables, id)) return id;
   }
   return 0;
 }
@@ -136,6 +172,21 @@ JobId unfenced_namesake(const Tables& tables, const Job& job) {
   namesake = std::max(namesake, namesake_with_steps(tables, job));
   // If it is the predecessor already, a user has released the job from that wait.
   return namesake > job.attempts->predecessor ? namesake : 0;
+}
+
+AwaitedRun unfenced_dependency(const Tables& tables, JobId id) {
+  const Job& job = *tables.jobs.find(id);
+  // If it has a predecessor already, a user has released the job from that wait.
+  if (!tables.follows(rule::kDependentsAwaitProof) || job.attempts->predecessor != 0 ||
+      next_remaining(tables, 0) == 0)
+    return {};
+  for (const Dependency& dependency : job.spec.dependencies) {
+    if (dependency.kind == DependencyKind::kAfter || dependency.kind == DependencyKind::kSingleton)
+      continue;
+    if (const JobId target = remaining_target(tables, dependency, id); target != 0)
+      return {target, dependency.kind != DependencyKind::kAfterCorr};
+  }
+  return {};
 }
 
 }  // namespace xce::state

@@ -1,7 +1,7 @@
 // Scripts and steps that may still be running on a host, although their job has ended or the
 // controllers have given them up. Each host lists its own in Host::unfenced. While a job has such a
-// run, it is not restarted, and its automatic successors wait. These rules apply from cluster
-// version 0.5. PURE.
+// run, it is not restarted, and its automatic successors and its dependents wait. These rules apply
+// from cluster version 0.5. PURE.
 //
 // A run leaves the list when
 //   - its worker reports its end,
@@ -41,6 +41,14 @@ void settle_fenced_jobs(ApplyContext& context);
 
 // The other job with an unfenced run or a remaining step that a singleton must wait for, or 0.
 JobId unfenced_namesake(const Tables& tables, const Job& job);
+
+struct AwaitedRun {
+  JobId job = 0;             // 0: none
+  bool by_all_tasks = true;  // false: only by the task with the same index
+};
+// An ended job with an unfenced run or a remaining step on which the waiting job `id` depends. An
+// archived task no longer counts as a part of its array.
+AwaitedRun unfenced_dependency(const Tables& tables, JobId id);
 
 }  // namespace xce::state
 

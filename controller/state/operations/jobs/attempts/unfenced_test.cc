@@ -123,6 +123,130 @@ TEST_F(Unfenced, ASingletonWaitsUntilItsOwnerAcceptsTheRisk) {
   c.start_again(second, {"n2"});
 }
 
+class Dependents : public testing::Test, protected AttemptCluster {
+ protected:
+  Dependents() : AttemptCluster(4, since(kVersion08)) {}
+
+  // Returns the ID of the first task, or of the job.
+  JobId submit(std::vector<Dependency> dependencies, std::vector<uint32_t> array = {}) {
+    JobSpec spec = a_job();
+    spec.dependencies = std::move(dependencies);
+    spec.array = std::move(array);
+    const Result result = run(alice(), spec);
+    EXPECT_EQ(result.message, "");
+    return state.job(result.job) != nullptr ? result.job : result.job + 1;
+  }
+  JobState state_after_dispatch(JobId id) {
+    dispatch(plan(id, {"n3"}));
+    return job(id).state;
+  }
+  void lose_n1() {
+    silence("n1");
+    give_up(HostAction::kTimeOut, "n1");
+  }
+};
+
+TEST_F(Dependents, WaitForProofThatALostJobHasStoppedUnlessTheyAreReleased) {
+  const JobId lost = start(a_job(), {"n1"});
+  const JobId waits = submit({{DependencyKind::kAfterAny, lost}});
+  const JobId released = submit({{DependencyKind::kAfterNotOk, lost}});
+  const JobId after_start = submit({{DependencyKind::kAfter, lost}});
+  lose_n1();
+  EXPECT_EQ(state_after_dispatch(after_start), JobState::kStarting);
+  EXPECT_EQ(state_after_dispatch(waits), JobState::kHeld);
+  EXPECT_EQ(state_after_dispatch(released), JobState::kHeld);
+  EXPECT_EQ(order(alice(), JobAction::kRelease, released), 0);
+  EXPECT_EQ(state_after_dispatch(released), JobState::kStarting);
+  give_up(HostAction::kFenced, "n1");
+  EXPECT_EQ(state_after_dispatch(waits), JobState::kStarting);
+}
+
+TEST_F(Dependents, WaitForTheStepsOfACompletedJob) {
+  const JobId first = start(a_job()), step = start_step(first);
+  const JobId second = submit({{DependencyKind::kAfterOk, first}});
+  end(step, JobState::kCompleted);
+  end(first, JobState::kCompleted);
+  EXPECT_EQ(state_after_dispatch(second), JobState::kHeld);
+  end(step + 1, JobState::kKilled);
+  EXPECT_EQ(state_after_dispatch(second), JobState::kStarting);
+}
+
+TEST_F(Dependents, AnArrayWaitsAsOneRecordForATaskOfAnother) {
+  const JobId first = submit({}, {0, 1}), other = start(a_job(), {"n2"});
+  start_again(first, {"n2"});
+  start_again(first + 1, {"n1"});
+  end(first, JobState::kCompleted);
+  end(other, JobState::kCompleted);
+  const JobId tasks = submit({{DependencyKind::kAfterAny, job(first).array_id}}, {0, 1, 2, 3});
+  const JobId unrelated = submit({{DependencyKind::kAfterAny, other}});
+  lose_n1();
+  EXPECT_EQ(state_after_dispatch(unrelated), JobState::kStarting);
+  EXPECT_EQ(state_after_dispatch(tasks), JobState::kHeld);
+  EXPECT_EQ(state.job(tasks)->tasks, 4U);
+  EXPECT_EQ(order(alice(), JobAction::kKill, tasks + 1), 0);
+  give_up(HostAction::kFenced, "n1");
+  for (const JobId id : {tasks, tasks + 2, tasks + 3})
+    EXPECT_EQ(state_after_dispatch(id), JobState::kStarting);
+}
+
+TEST_F(Dependents, ATaskWaitsOnlyForItsCorrespondingTask) {
+  const JobId first = submit({}, {0, 1});
+  for (const JobId id : {first, first + 1}) start_again(id, {"n1"});
+  start_step(first + 1);
+  for (const JobId id : {first, first + 1}) end(id, JobState::kCompleted);
+  const JobId tasks = submit({{DependencyKind::kAfterCorr, job(first).array_id}}, {0, 1});
+  EXPECT_EQ(state_after_dispatch(tasks + 1), JobState::kHeld);
+  EXPECT_EQ(state_after_dispatch(tasks), JobState::kStarting);
+}
+
+class HostSetDown : public testing::Test, protected AttemptCluster {
+ protected:
+  HostSetDown() : AttemptCluster(4, since(kVersion08)) {
+    worker_release = "0.8.0";
+    for (const char* const name : {"n1", "n2"}) boot(name);
+  }
+
+  int set_down(const Identity& who, JobAction action, JobId id, const std::string& name) {
+    run(root(), HostControl{HostAction::kDrain, name, "fan"});
+    JobControl control{{id}, action};
+    control.failure = TaskFailure{name};
+    return run(who, control).status;
+  }
+};
+
+TEST_F(HostSetDown, ItsJobsAreStoppedWithTheirGracePeriodAndLost) {
+  const JobId once = start(job_with(false)), again = start(job_with(true));
+  const JobId elsewhere = start(job_with(false), {"n1"});
+  EXPECT_EQ(set_down(alice(), JobAction::kKill, once, "n2"), E_XCE_PERM);
+  EXPECT_EQ(set_down(root(), JobAction::kKill, elsewhere, "n2"), 0);
+  EXPECT_EQ(job(elsewhere).desired, Desired::kRun);
+  EXPECT_EQ(set_down(root(), JobAction::kKill, once, "n2"), 0);
+  EXPECT_EQ(set_down(root(), JobAction::kRequeue, again, "n2"), 0);
+  for (const JobId id : {once, again}) {
+    EXPECT_EQ(job(id).desired, Desired::kKill);
+    EXPECT_EQ(job(id).kill_signal, 0U);
+    end(id, JobState::kKilled);
+  }
+  EXPECT_EQ(job(once).state, JobState::kLost);
+  EXPECT_EQ(job(again).state, JobState::kPending);
+  EXPECT_EQ(job(again).attempts->earlier.back().state, JobState::kLost);
+}
+
+TEST_F(HostSetDown, OnlyAJobThatRestartsWaitsForASilentHost) {
+  const JobId before = start(job_with(false), {"n1"}), after = start(job_with(false), {"n1"});
+  const JobId again = start(job_with(true), {"n1"});
+  set_down(root(), JobAction::kKill, before, "n1");
+  set_down(root(), JobAction::kRequeue, again, "n1");
+  silence("n1");
+  EXPECT_EQ(job(before).state, JobState::kLost);
+  EXPECT_EQ(job(after).state, JobState::kRunning);
+  set_down(root(), JobAction::kKill, after, "n1");
+  EXPECT_EQ(job(after).state, JobState::kLost);
+  EXPECT_EQ(job(again).state, JobState::kRunning);
+  give_up(HostAction::kGiveUp, "n1");
+  EXPECT_EQ(job(again).state, JobState::kPending);
+}
+
 TEST(Singleton, WaitsForTheStepsOfAnEndedNamesake) {
   for (const bool from_snapshot : {false, true}) {
     AttemptCluster c{4, since(kVersion06)};

@@ -20,19 +20,6 @@ void stop_at_time_limit(ApplyContext& context, Job& job) {
   stop_attempt(context, job, StopCause::kTimeLimit);
 }
 
-// Unlike fail_attempt(), this leaves the script the time that its shepherd has given it.
-void stop_for_host(ApplyContext& context, Job& job, const std::string& named) {
-  const bool is_known = context.tables.hosts.find(named) != nullptr;
-  const std::string host = is_known ? named : job.allocs.front().host;
-  job.desired = Desired::kKill;
-  job.kill_signal = 0;
-  job.reason = code::kBeingKilledHostLost(host);
-  edit_attempts(job, [&host](AttemptLog& log) {
-    log.stop = StopCause::kHostLost;
-    log.lost_host = host;
-  });
-}
-
 // The step of a job's ssh logins gets no signal.
 void begin_notice(ApplyContext& context, Job& job) {
   warn_steps(context, job, SIGTERM);
@@ -66,7 +53,10 @@ void record_verdict(ApplyContext& context, Job& job, const Report& report, int64
   context.touch(job);
   if (job.desired != Desired::kKill) {
     if (report.stop_cause == StopCause::kTimeLimit) stop_at_time_limit(context, job);
-    if (report.stop_cause == StopCause::kHostLost) stop_for_host(context, job, report.stop_host);
+    if (report.stop_cause == StopCause::kHostLost) {
+      const bool is_known = context.tables.hosts.find(report.stop_host) != nullptr;
+      stop_for_host(job, is_known ? report.stop_host : job.allocs.front().host);
+    }
   }
   if (job.attempts->notice_s != 0) return begin_notice(context, job);
   let_steps_time_out(context, job);
