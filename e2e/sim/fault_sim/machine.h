@@ -82,6 +82,10 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   const std::string& fatal() const { return fatal_; }
   // From now on the disk fails with this errno (0: it works again), and the process may stop.
   void fail_disk(int error);
+  // As the daemon does after it has measured its disk.
+  void report_disk(const service::DiskReport& report) {
+    if (up()) post([this, report] { process_->service->report_disk(report); });
+  }
   // What a person does: a process that has stopped because of its disk is started again once that
   // works.
   void look_after();

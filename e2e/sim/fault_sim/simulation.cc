@@ -16,6 +16,7 @@
 #include "e2e/sim/fault_sim/network.h"
 #include "e2e/sim/fault_sim/oracle.h"
 #include "e2e/sim/fault_sim/scheduler_host.h"
+#include "e2e/sim/fault_sim/short_disk.h"
 #include "e2e/sim/fault_sim/short_jobs.h"
 #include "e2e/sim/fault_sim/stale_snapshot.h"
 #include "e2e/sim/fault_sim/user.h"
@@ -117,6 +118,11 @@ class Simulation {
     }
     report_.bare_majorities = bare.checked();
     heal();
+    if (!world_.is_wrong() && random.one_in(4)) {
+      wait_until_all_are_connected();
+      check_short_disk(members(), clients_.get(), users_.front().get());
+      heal();
+    }
     return report();
   }
 
