@@ -4,6 +4,7 @@
 #include <xce/config.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
@@ -268,6 +269,36 @@ TEST_P(FullLimits, ConnectionsOfHostsWith64StepsEach) {
   expect_both_list_and_cancel(jobs);
 }
 
+// Only the release build is sure to answer that many requests within a second.
+class FullRate : public FullLimits {};
+
+TEST_P(FullRate, RequestsPerSecond) {
+  std::atomic<bool> is_over = false;
+  std::atomic<uint64_t> refusals = 0;
+  const UserCommand ann(address(), "ann"), bob(address(), "bob");
+  ASSERT_EQ(client::write(ann.ctx(), sleeping_job(0)), 0);
+  const auto poll = [&] {
+    const UserCommand poller(address(), "ann");
+    for (std::vector<Queue> queues; !is_over;) {
+      const int status = client::queues(poller.ctx(), &queues);
+      if (status < 0 && client::last_failure(status).is(code::kRequestRateLimit)) ++refusals;
+    }
+  };
+  std::vector<std::future<void>> pollers(8);
+  for (std::future<void>& poller : pollers) poller = std::async(std::launch::async, poll);
+  EXPECT_TRUE(wait_until([&] { return refusals != 0; }, kPatience));
+  report("filling");
+  Result own;
+  EXPECT_EQ(client::write(bob.ctx(), sleeping_job(0), &own), 0);
+  EXPECT_EQ(list(bob, "ann", is_unfinished).size(), 1U);
+  cancel(bob, {own.job});
+  report("a stranger, meanwhile");
+  is_over = true;
+  pollers.clear();
+  expect_both_list_and_cancel(1);
+}
+
+INSTANTIATE_TEST_SUITE_P(Nightly, FullRate, testing::Values(1));
 INSTANTIATE_TEST_SUITE_P(Usual, FullLimits, testing::Values(1));
 INSTANTIATE_TEST_SUITE_P(Tenfold, FullLimits, testing::Values(10));
 
