@@ -306,7 +306,9 @@ void close_site(Scene& scene) {
       changes.emplace_back(about_maintenance(ReservationAction::kRemove, 0));
     for (const Op& change : changes) send_as(scene, administrator(), change);
     for (const Job& job : jobs_in(*scene.cluster)) {
-      if (!job.spec.options->calendar.empty())
+      // No release skips the wait for a job's own run, which can outlast the simulator's patience.
+      const bool awaits_own_run = job.awaits_earlier_run && job.attempts->predecessor == job.id;
+      if (!job.spec.options->calendar.empty() || awaits_own_run)
         control(scene, administrator(), job.id, JobAction::kKill);
       else if (awaits_resume(job) && !job.spec.step)
         settle_suspended_job(scene, job);
