@@ -33,7 +33,11 @@ class DemandFinder {
  public:
   DemandFinder(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
                const PlanOptions& options)
-      : view_(*view), rooms_(rooms), now_ms_(now_ms), trial_(view, now_ms, options) {
+      : view_(*view),
+        rooms_(rooms),
+        now_ms_(now_ms),
+        assumed_(view),
+        trial_(view, now_ms, options) {
     for (const PoolRoom& room : rooms) left_.push_back(room.hosts);
   }
 
@@ -68,7 +72,7 @@ class DemandFinder {
     const std::vector<StartingHost> hosts = starting_hosts();
     if (hosts.empty()) trial_.run();
     for (const std::vector<const Host*>& stage : stages_of(hosts)) {
-      for (const Host* const host : stage) trial_.imagine(*host);
+      for (const Host* const host : stage) assumed_.add(*host);
       trial_.run();
     }
   }
@@ -93,7 +97,7 @@ class DemandFinder {
       return false;
     const Where where = view_.where(job->key);
     return !where.allows(slot->second) || !slot->second.could_fit(job->key.need) ||
-           (where.binds_racks(job->key) && host.location != trial_.location_of(host.attrs.name));
+           (where.binds_racks(job->key) && host.location != assumed_.location_of(host.attrs.name));
   }
 
   void find_excess_hosts() {
@@ -138,19 +142,19 @@ class DemandFinder {
     attempt(room.names.size());
   }
 
-  // Imagines the first names of the pool that have not been chosen.
+  // Assumes the first names of the pool that have not been chosen.
   void offer(size_t pool, size_t count) {
     for (const std::string& name : rooms_[pool].names) {
       if (count == 0) return;
-      if (trial_.is_imagined(name)) continue;
-      imagine(pool, name);
+      if (assumed_.has(name)) continue;
+      assume(pool, name);
       offered_.emplace(name, pool);
       --count;
     }
   }
 
-  void imagine(size_t pool, const std::string& name) {
-    trial_.imagine(rooms_[pool].pool, name);
+  void assume(size_t pool, const std::string& name) {
+    assumed_.add(rooms_[pool].pool, name);
     if (weighs_prices_) view_.set_price_rank(name, static_cast<uint32_t>(pool) + 1);
   }
 
@@ -171,8 +175,8 @@ class DemandFinder {
     }
     if (used.size() == seen.size()) return;
     trial_.undo_to(mark);
-    for (const auto& [name, pool] : offered_) trial_.forget(name);
-    for (const std::string& name : used) imagine(offered_.at(name), name);
+    for (const auto& [name, pool] : offered_) assumed_.remove(name);
+    for (const std::string& name : used) assume(offered_.at(name), name);
     trial_.run();
   }
 
@@ -186,7 +190,7 @@ class DemandFinder {
       for (const Alloc& alloc : placed[i].allocs)
         choose(alloc, placed[i].job, view_.find(placed[i].job)->key,
                /*is_wide=*/placed[i].allocs.size() > 1);
-    for (const auto& [name, pool] : offered_) trial_.forget(name);
+    for (const auto& [name, pool] : offered_) assumed_.remove(name);
     offered_.clear();
   }
 
@@ -204,7 +208,7 @@ class DemandFinder {
   void claim(JobId job, const std::string& host,
              std::map<JobId, std::vector<std::string>>* awaited) {
     demand_.claimed.insert(host);
-    if (trial_.is_imagined(host)) (*awaited)[job].push_back(host);
+    if (assumed_.has(host)) (*awaited)[job].push_back(host);
   }
 
   bool is_held_back(const ClassKey& key) const {
@@ -214,7 +218,7 @@ class DemandFinder {
   }
 
   // The hosts that the job would get if no other job ran, with as few new ones as possible.
-  std::vector<Share> hosts_if_idle(const ClassKey& key) const {
+  std::vector<Share> cheapest_if_idle(const ClassKey& key) const {
     if (trial_.is_cancelled() || is_held_back(key)) return {};
     IdleCluster idle;
     idle.gives_fewest_hosts = false;
@@ -237,7 +241,7 @@ class DemandFinder {
     for (const JobId id : started_for) {
       const JobRecord* const job = view_.find(id);
       if (job == nullptr || job->place != Place::kReady) continue;
-      const std::vector<Share> hosts = hosts_if_idle(job->key);
+      const std::vector<Share> hosts = cheapest_if_idle(job->key);
       if (!hosts.empty())
         demand_.hopeful.insert(id);
       else if (surprised_.count(id) != 0 && !is_held_back(job->key))
@@ -259,7 +263,7 @@ class DemandFinder {
     ClassWalk walk(view_, now_ms_);
     while (const JobClass* const cls = walk.next()) {
       if (!needs_several_hosts(*cls->key) || !view_.is_overdue(walk.id(), now_ms_)) continue;
-      const std::vector<Share> hosts = hosts_if_idle(*cls->key);
+      const std::vector<Share> hosts = cheapest_if_idle(*cls->key);
       if (hosts.empty() || !std::all_of(hosts.begin(), hosts.end(), may_be_free_soon)) continue;
       for (const Share& share : hosts) {
         choose(HostPool::likely_alloc_of(cls->key->of(share), *share.host), walk.id(), *cls->key,
@@ -273,9 +277,10 @@ class DemandFinder {
   View& view_;
   const std::vector<PoolRoom>& rooms_;
   const int64_t now_ms_;
-  PoolTrial trial_;
+  AssumedHosts assumed_;
+  PoolTrial trial_;                        // its jobs leave those hosts first
   std::vector<size_t> left_;               // of each pool's room
-  std::map<std::string, size_t> offered_;  // imagined but not chosen, with the pool's position
+  std::map<std::string, size_t> offered_;  // assumed but not chosen, with the pool's position
   std::set<JobId> surprised_;              // jobs with a new host that is unlike the plan
   // Jobs on one host need no prices, because each stage offers them only the cheapest pool.
   bool weighs_prices_ = false;

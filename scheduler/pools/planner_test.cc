@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <iterator>
 #include <map>
 #include <random>
@@ -594,6 +595,32 @@ TEST_F(PlannerTest, AMultiHostJobGetsAllItsHostsOrGivesThemBack) {
   remove("a-4");
   back_off("a");
   EXPECT_EQ(plan(), "stop a-1, stop a-2");
+}
+
+TEST(PlannerOrderTest, GivesHostsBackInAnyOrderOfJoinsFailureAndBackOff) {
+  const auto join = [](PoolStory* s, const char* name) {
+    s->edit(name, [s](Host& host, Instance& instance) {
+      host.state = HostState::kUp;
+      instance.phase = InstancePhase::kRunning;
+      instance.idle_ms = s->now_ms;
+    });
+  };
+  std::string events = "12bf";  // a-1 and a-2 join, the pool backs off, and a-3 is removed
+  do {
+    PoolStory s;
+    s.pool("a", 3);
+    s.job(1).spec.nodes = 3;
+    ASSERT_EQ(s.plan(), "start a-1, start a-2, start a-3");
+    for (const char event : events.substr(0, std::max(events.find('b'), events.find('f')) + 1)) {
+      if (event == 'b') s.back_off("a");
+      if (event == 'f') s.remove("a-3");
+      if (event == '1' || event == '2') join(&s, event == '1' ? "a-1" : "a-2");
+      s.round();
+    }
+    s.plan();
+    EXPECT_TRUE(s.hosts["a-1"].instance_of_pool->stopping()) << events;
+    EXPECT_TRUE(s.hosts["a-2"].instance_of_pool->stopping()) << events;
+  } while (std::next_permutation(events.begin(), events.end()));
 }
 
 TEST_F(PlannerTest, AMultiHostJobUsesIdleHostsFirstAndMaySpanPools) {

@@ -4,27 +4,6 @@
 
 namespace xce::sched {
 
-PoolTrial::PoolTrial(View* view, int64_t now_ms, const PlanOptions& options)
-    : view_(*view),
-      options_(options),
-      trial_(view, now_ms),
-      first_(trial_.mark()),
-      unstarted_(*view) {}
-
-PoolTrial::~PoolTrial() {
-  trial_.undo_to(first_);
-  while (!imagined_.empty()) forget(std::string(*imagined_.begin()));
-}
-
-void PoolTrial::imagine(const Host& starting) {
-  imagined_.insert(starting.attrs.name);
-  view_.imagine_host(starting);
-}
-
-void PoolTrial::forget(const std::string& name) {
-  if (imagined_.erase(name) != 0) view_.forget_imagined_host(name);
-}
-
 // A job whose room is being vacated needs no further host, so it counts as started there.
 void PoolTrial::start_preemptors(const std::vector<Claim>& claims) {
   Plan plan;
@@ -40,7 +19,7 @@ void PoolTrial::start_preemptors(const std::vector<Claim>& claims) {
     view_.start_locally(first, std::move(allocs), view_.now_ms(), claim.queue);
     plan.dispatches.push_back(*view_.find(first)->planned);
   }
-  trial_.note(std::move(plan));
+  note(std::move(plan));
 }
 
 void PoolTrial::run() {
@@ -54,7 +33,7 @@ void PoolTrial::run() {
     }
     pass.stop();
     more = plan.more && plan.has_decisions();
-    trial_.note(std::move(plan));
+    note(std::move(plan));
     if (pass.state() == nullptr) return;
     std::vector<Claim> vacating;
     for (const Claim* const claim : pass.state()->claims.of_kind(Claim::kPreemption)) {

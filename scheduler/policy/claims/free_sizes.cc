@@ -18,11 +18,11 @@ FreeSizes::FreeSizes(const HostPool& pool,
 }
 
 bool FreeSizes::may_fit(const Need& need, const Where& where, const Permits& permits,
-                        size_t* looks) const {
+                        size_t* work) const {
   const auto hosts = most_memory_mb_.lower_bound(need.cpus);
   if (hosts != most_memory_mb_.end() && hosts->second >= need.memory_mb) return true;
   return std::any_of(withheld_.begin(), withheld_.end(), [&](const HostSlot* host) {
-    ++*looks;
+    ++*work;
     return host->fits_now(need) && where.allows(*host) && permits(*host, need);
   });
 }

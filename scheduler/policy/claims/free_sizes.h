@@ -19,8 +19,8 @@ class FreeSizes {
   // The hosts for which `is_withheld` is true have free room that only some jobs may take.
   FreeSizes(const HostPool& pool, const std::function<bool(const HostSlot&)>& is_withheld);
 
-  // False: no host has room that `permits` accepts. Adds the work to `looks`.
-  bool may_fit(const Need& need, const Where& where, const Permits& permits, size_t* looks) const;
+  // False: no host has room that `permits` accepts. Adds its work units to `work`.
+  bool may_fit(const Need& need, const Where& where, const Permits& permits, size_t* work) const;
 
  private:
   std::map<uint32_t, uint64_t> most_memory_mb_;  // of the hosts with at least that many free CPUs

@@ -3,24 +3,18 @@
 #include <algorithm>
 #include <utility>
 
-#include "scheduler/policy/claims/room.h"
-#include "scheduler/policy/limits/quotas.h"
-
 namespace xce::sched {
 
-bool has_limits_by_type(const View& view, const ClassKey& key) {
-  bool has_some = false;
-  view.each_holder(key, [&](const Holder& holder, const Quota& /*quota*/) {
-    has_some = has_some || view.budgets(holder) || !view.rules().gres_limits(holder).empty();
-  });
-  return has_some;
+Room FreedRoom::on(const HostSlot& host) const {
+  Room room(host, claims, job, time_ms, until_ms);
+  for (const JobRecord* const victim : victims) room.remove(victim->id);
+  return room;
 }
 
 std::optional<std::vector<Gres>> freed_cards(const FreedRoom& freed, const HostSlot& host,
                                              const Need& need) {
   if (!host.has_mixed_gpus() || need.exclusive || !uses_gpus(need)) return std::nullopt;
-  Room room(host, freed.claims, freed.job, freed.time_ms, freed.until_ms);
-  for (const JobRecord* const victim : freed.victims) room.remove(victim->id);
+  const Room room = freed.on(host);
   if (!room.fits(need)) return std::nullopt;
   return room.choose(need);
 }

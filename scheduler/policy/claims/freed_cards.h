@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "scheduler/policy/claims/claim_table.h"
+#include "scheduler/policy/claims/room.h"
 #include "scheduler/policy/limits/quotas.h"
 #include "scheduler/policy/view/view.h"
 
@@ -17,13 +17,13 @@ namespace xce::sched {
 
 // The arguments of Room, and the jobs that leave it.
 struct FreedRoom {
+  Room on(const HostSlot& host) const;
+
   const ClaimTable& claims;
   JobId job;
   int64_t time_ms, until_ms;
   const std::vector<const JobRecord*>& victims;
 };
-
-bool has_limits_by_type(const View& view, const ClassKey& key);
 
 // All generic resources that the need gets. Empty if it has no choice of cards there.
 std::optional<std::vector<Gres>> freed_cards(const FreedRoom& freed, const HostSlot& host,

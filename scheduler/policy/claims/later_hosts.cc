@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "model/configuration/pool_rules.h"
 
 namespace xce::sched {
@@ -23,32 +24,10 @@ bool is_usable(const View& view, const std::string& name) {
   return slot != view.hosts().hosts().end() && slot->second.usable();
 }
 
-// Hosts that are usable in the view while it lives.
-class AssumedHosts {
- public:
-  explicit AssumedHosts(View* view) : view_(*view) {}
-  AssumedHosts(const AssumedHosts&) = delete;
-  AssumedHosts& operator=(const AssumedHosts&) = delete;
-  ~AssumedHosts() {
-    for (const std::string& name : names_) view_.forget_imagined_host(name);
-  }
-
-  void add(const Host& host) {
-    names_.insert(host.attrs.name);
-    view_.imagine_host(host);
-  }
-  bool has(const HostSlot& host) const { return names_.count(host.name) != 0; }
-  size_t size() const { return names_.size(); }
-
- private:
-  View& view_;
-  std::set<std::string> names_;
-};
-
 }  // namespace
 
 LaterHosts::LaterHosts(View* view, const ClaimTable& claims, size_t* work)
-    : view_(*view), claims_(claims), work_(*work), unstarted_(*view) {
+    : view_(*view), claims_(claims), work_(*work), assumed_(view) {
   for (Host& host : booting_hosts(view_)) {
     if (is_usable(view_, host.attrs.name)) continue;  // in a plan for pools
     if (const JobId id = host.instance_of_pool->for_job; id != 0) awaiting_.insert(id);
@@ -104,10 +83,10 @@ std::optional<LaterHosts::Found> LaterHosts::find_with(const Candidate& job, boo
   }
   const auto is_claimed = [&claimed](const std::string& name) { return claimed.count(name) != 0; };
 
-  AssumedHosts assumed(&view_);
+  const absl::Cleanup forget = [this] { assumed_.clear(); };
   for (const Host& host : booting_) {
     const bool is_own = host.instance_of_pool->for_job == job.id;
-    if ((is_own || !only_own) && !is_claimed(host.attrs.name)) assumed.add(host);
+    if ((is_own || !only_own) && !is_claimed(host.attrs.name)) assumed_.add(host);
   }
   const size_t most_hosts = key.shape() == nullptr ? key.nodes : key.shape()->max_nodes;
   std::map<const PoolRoom*, std::vector<std::string>> names;
@@ -116,10 +95,10 @@ std::optional<LaterHosts::Found> LaterHosts::find_with(const Candidate& job, boo
     for (const std::string& name : room.names) {
       if (names[&room].size() == std::min(room.hosts, most_hosts) + kSpareNames) break;
       if (is_claimed(name)) continue;
-      assumed.add(unstarted_.host_of(room.pool, names[&room].emplace_back(name)));
+      assumed_.add(room.pool, names[&room].emplace_back(name));
     }
   }
-  work_ += kWorkOfNewHost * assumed.size() + claimed.size();
+  work_ += kWorkOfNewHost * assumed_.size() + claimed.size();
 
   Where where = allowed_hosts(view_, key, &work_);
   if (only_own) where = without_hosts_of_others(job.id, where).value_or(where);
@@ -135,14 +114,14 @@ std::optional<LaterHosts::Found> LaterHosts::find_with(const Candidate& job, boo
   Selection& hosts = found.way.hosts;
   if (hosts.hosts.empty()) return std::nullopt;
   for (const Share& share : std::exchange(hosts.hosts, {})) {
-    if (assumed.has(*share.host)) {
+    if (assumed_.has(share.host->name)) {
       found.new_hosts.push_back(share.host->name);
     } else {
       hosts.hosts.push_back(share);
     }
   }
   for (const HostSlot* const host : std::exchange(hosts.vacated, {})) {
-    if (!assumed.has(*host)) hosts.vacated.push_back(host);
+    if (!assumed_.has(host->name)) hosts.vacated.push_back(host);
   }
   return found;
 }

@@ -50,7 +50,7 @@ class LaterHosts {
   std::vector<Host> booting_;
   std::set<JobId> awaiting_, with_hosts_;       // the latter also if those have joined
   std::optional<std::vector<PoolRoom>> rooms_;  // once a job asks
-  UnstartedHosts unstarted_;
+  AssumedHosts assumed_;                        // during a search
 };
 
 }  // namespace xce::sched

@@ -17,10 +17,6 @@ namespace {
 // than that, after the last job without a time limit has left.
 constexpr int64_t kUndatedHorizonMs = 3'600'000;
 
-Proposal proposal_of(Timeline::Slot slot, int64_t start_ms) {
-  return {{std::move(slot.hosts), 0, std::move(slot.vacated)}, {}, slot.starts_ms, start_ms};
-}
-
 // When the running jobs leave the job room, or now if one of them has no time limit. Its start can
 // still be unknown, behind the claim of a job without a time limit.
 int64_t timed_room_ms(const Selection& hosts, const Demand& asks, int64_t now_ms) {
@@ -53,28 +49,25 @@ Proposal LaterRoom::search(const Candidate& job, const Demand& asks, const Where
   const int64_t duration_ms = view_.duration_ms(*job.key);
   const Where where = in_racks_with_gaps(view_.hosts(), asks, allowed, now_ms_, duration_ms);
   const ClaimTable& claims = schedule_.claims();
-  const auto undated = [&](Timeline::Slot slot, int64_t drains_ms) {
-    slot.starts_ms = std::max(drains_ms, now_ms_ + kUndatedHorizonMs);
-    return proposal_of(std::move(slot), kNever);
+  const auto undated = [this](const Selection& hosts, int64_t drains_ms) {
+    return Proposal{hosts, {}, std::max(drains_ms, now_ms_ + kUndatedHorizonMs), kNever};
   };
   if (!plans_many_ && from_ms == now_ms_) {
-    Timeline::Slot slot = first_slot(claims.future_for(job), asks, where, duration_ms);
-    const int64_t start_ms = slot.starts_ms;
-    if (start_ms != kNever) return proposal_of(std::move(slot), start_ms);
-    const Selection hosts{slot.hosts, 0, slot.vacated};
-    return undated(std::move(slot), std::max(unreserved_ms(hosts, asks, now_ms_, duration_ms),
-                                             timed_room_ms(hosts, asks, now_ms_)));
+    const Timeline::Slot slot = first_slot(claims.future_for(job), asks, where, duration_ms);
+    if (slot.starts_ms != kNever) return {slot, {}, slot.starts_ms, slot.starts_ms};
+    return undated(slot, std::max(unreserved_ms(slot, asks, now_ms_, duration_ms),
+                                  timed_room_ms(slot, asks, now_ms_)));
   }
   // A job's own claims are not in its way.
   std::optional<Timeline> own;
   std::optional<Timeline>& plan = plans_many_ && !claims.has(job.id) ? plan_ : own;
   if (!plan) plan.emplace(claims.future_for(job));
   Timeline::Slot slot = plan->find(asks, where, duration_ms, from_ms);
-  const int64_t start_ms = slot.starts_ms;
-  if (start_ms != kNever || from_ms != now_ms_) return proposal_of(std::move(slot), start_ms);
+  if (slot.starts_ms != kNever || from_ms != now_ms_) {
+    return {slot, {}, slot.starts_ms, slot.starts_ms};
+  }
   slot = plan->hosts_to_drain(asks, where, duration_ms);
-  const int64_t drains_ms = slot.starts_ms;
-  return undated(std::move(slot), drains_ms);
+  return undated(slot, slot.starts_ms);
 }
 
 LaterRoom::Answer LaterRoom::check(const Candidate& job, const Where& where, Proposal way) {
@@ -126,10 +119,11 @@ LaterRoom::Answer LaterRoom::within_limits(const Candidate& job, const Where& wh
   for (const GpuChoice* const choice : where.gpu_choices(key)) {
     consider(first_way(job, key.with_gpu_choice(*choice), where.with_gpu_choice(key, choice)));
   }
-  IdleCluster idle;
-  idle.has_reservations = false;
-  const Selection covered = fit_on(idle, view_, key, where, &schedule_.work()).hosts;
-  if (!covered.hosts.empty()) consider(first_way(job, key, only_on(numbers_of(covered), where)));
+  const std::vector<const HostSlot*> all =
+      hosts_if_idle(view_, key, where, &schedule_.work()).all_hosts();
+  const std::set<const HostSlot*> covered(all.begin(), all.end());
+  const auto is_covered = [&covered](const HostSlot& host) { return covered.count(&host) != 0; };
+  if (!covered.empty()) consider(first_way(job, key, where.only(is_covered)));
   return best;
 }
 
@@ -149,7 +143,7 @@ LaterRoom::Answer LaterRoom::propose(const Candidate& job, const Where& where) {
 void LaterRoom::note(const Candidate& job, const Proposal& way) {
   if (schedule_.claims().has(job.id)) plan_.reset();  // a start ends the job's claims
   if (!plan_) return;
-  const Timeline::Slot slot{way.time_ms, way.hosts.hosts, way.hosts.vacated};
+  const Timeline::Slot slot{way.hosts, way.time_ms};
   if (way.start_ms == kNever) return plan_->drain(slot, *job.key);
   plan_->reserve(slot, *job.key, later(way.start_ms - way.time_ms, view_.duration_ms(*job.key)));
 }

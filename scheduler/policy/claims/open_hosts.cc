@@ -35,9 +35,9 @@ OpenHosts::Kind OpenHosts::kind_of(const ClassKey& key) {
   return kind;
 }
 
-void OpenHosts::close(const std::vector<uint32_t>& numbers) {
+void OpenHosts::close(const Selection& hosts) {
   closed_.resize(view_.hosts().numbers());
-  for (const uint32_t number : numbers) closed_[number] = true;
+  for (const HostSlot* const host : hosts.all_hosts()) closed_[host->number] = true;
   open_.clear();
 }
 
@@ -74,7 +74,7 @@ Where OpenHosts::narrow(const ClassKey& key, const Where& where) {
 }
 
 const OpenHosts::BySize& OpenHosts::hosts_in_queue(const ClassKey& key, const Kind& kind,
-                                                   size_t* looks) {
+                                                   size_t* work) {
   const auto [of_queue, is_new] = open_.try_emplace({key.spans_queues() ? 0 : key.queue, kind, 0});
   if (is_new) {
     const Where where = view_.where(key);
@@ -84,28 +84,28 @@ const OpenHosts::BySize& OpenHosts::hosts_in_queue(const ClassKey& key, const Ki
         of_queue->second[host.kind].push_back(&host);
       }
     }
-    *looks += view_.hosts().hosts().size();
+    *work += view_.hosts().hosts().size();
   }
   return of_queue->second;
 }
 
-std::vector<HostSize> OpenHosts::sizes(const ClassKey& key, size_t* looks) {
+std::vector<HostSize> OpenHosts::sizes(const ClassKey& key, size_t* work) {
   std::vector<HostSize> sizes;
-  for (const auto& [size, hosts] : hosts_in_queue(key, kind_of(key), looks)) {
+  for (const auto& [size, hosts] : hosts_in_queue(key, kind_of(key), work)) {
     sizes.push_back({hosts.front()->total.cpus, hosts.front()->total.memory_mb});
   }
   return sizes;
 }
 
-const OpenHosts::BySize& OpenHosts::hosts_for(const ClassKey& key, size_t* looks) {
+const OpenHosts::BySize& OpenHosts::hosts_for(const ClassKey& key, size_t* work) {
   const Kind kind = kind_of(key);
-  const BySize& of_queue = hosts_in_queue(key, kind, looks);
+  const BySize& of_queue = hosts_in_queue(key, kind, work);
   if (!chooses_hosts(key) || of_queue.empty()) return of_queue;
   const auto [chosen, is_first] = open_.try_emplace({key.queue, kind, key.terms->number});
   if (!is_first) return chosen->second;
   const Where where = view_.where(key);
   for (const auto& [size, hosts] : of_queue) {
-    *looks += hosts.size();
+    *work += hosts.size();
     for (const HostSlot* const host : hosts) {
       if (where.allows(*host)) chosen->second[size].push_back(host);
     }
@@ -113,18 +113,18 @@ const OpenHosts::BySize& OpenHosts::hosts_for(const ClassKey& key, size_t* looks
   return chosen->second;
 }
 
-bool OpenHosts::are_too_few(const ClassKey& key, const Where& where, size_t* looks) {
+bool OpenHosts::are_too_few(const ClassKey& key, const Where& where, size_t* work) {
   const uint64_t tasks = key.shape() == nullptr ? 0 : key.shape()->tasks;
   uint64_t count = 0, room = 0;
-  for (const auto& [size, hosts] : hosts_for(key, looks)) {
+  for (const auto& [size, hosts] : hosts_for(key, work)) {
     const Amounts& total = hosts.front()->total;
     const uint64_t each = key.tasks_in(total, total, true);
-    ++*looks;
+    ++*work;
     if (each == 0) continue;
     const auto is_allowed = [&where](const HostSlot* host) { return where.allows(*host); };
     const uint64_t allowed =
         where.is_filtered() ? std::count_if(hosts.begin(), hosts.end(), is_allowed) : hosts.size();
-    *looks += where.is_filtered() ? hosts.size() : 0;
+    *work += where.is_filtered() ? hosts.size() : 0;
     count += allowed;
     room += allowed * each;
     if (count >= key.nodes && room >= tasks) return false;

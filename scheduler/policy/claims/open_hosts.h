@@ -15,6 +15,7 @@
 #include <tuple>
 #include <vector>
 
+#include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {
@@ -25,16 +26,16 @@ class OpenHosts {
   explicit OpenHosts(const View& view) : view_(view) {}
 
   // No further promise may use these hosts.
-  void close(const std::vector<uint32_t>& numbers);
+  void close(const Selection& hosts);
   // The job is first on the hosts that could run it between these times.
   void take(const ClassKey& key, const Where& where, int64_t from_ms, int64_t until_ms);
 
   // Leaves out the hosts that are not open to the job. Valid until the next change.
   Where narrow(const ClassKey& key, const Where& where);
-  // Whether they are too few or too small for it, even if they are idle. Adds the work to `looks`.
-  bool are_too_few(const ClassKey& key, const Where& where, size_t* looks);
-  // The sizes of those in the job's queue, whatever its terms. Adds the work to `looks`.
-  std::vector<HostSize> sizes(const ClassKey& key, size_t* looks);
+  // Whether they are too few or too small for it, even if they are idle. Adds its cost to `work`.
+  bool are_too_few(const ClassKey& key, const Where& where, size_t* work);
+  // The sizes of those in the job's queue, whatever its terms. Adds its work units to `work`.
+  std::vector<HostSize> sizes(const ClassKey& key, size_t* work);
 
  private:
   using Kind = std::string;
@@ -42,8 +43,8 @@ class OpenHosts {
 
   static Kind kind_of(const ClassKey& key);
   bool is_open(const std::vector<bool>& taken, const HostSlot& host) const;
-  const BySize& hosts_in_queue(const ClassKey& key, const Kind& kind, size_t* looks);
-  const BySize& hosts_for(const ClassKey& key, size_t* looks);
+  const BySize& hosts_in_queue(const ClassKey& key, const Kind& kind, size_t* work);
+  const BySize& hosts_for(const ClassKey& key, size_t* work);
 
   const View& view_;
   std::vector<bool> closed_;                 // by HostSlot::number

@@ -79,14 +79,12 @@ std::optional<Claim> overdue_claim(const View& view, const ClaimTable& claims, c
 }
 
 bool is_behind_overdue_job(const View& view, const ClaimTable& claims, const Candidate& job) {
-  bool is_behind = false;
-  view.each_holder(*job.key, [&](const Holder& holder, const Quota& /*quota*/) {
-    for (const Claim* const claim : claims.under(holder)) {
-      is_behind = is_behind || (claim->kind == Claim::kLimits && claim->job != job.id &&
-                                claim->turn <= job.turn);
-    }
+  const auto is_earlier = [&job](const Claim* claim) {
+    return claim->kind == Claim::kLimits && claim->job != job.id && claim->turn <= job.turn;
+  };
+  return any_holder(view, *job.key, [&](const Holder& holder, const Quota& /*quota*/) {
+    return std::any_of(claims.under(holder).begin(), claims.under(holder).end(), is_earlier);
   });
-  return is_behind;
 }
 
 }  // namespace xce::sched

@@ -86,14 +86,27 @@ std::vector<Host> booting_hosts(const View& view) {
   return hosts;
 }
 
-Host UnstartedHosts::host_of(const Pool& pool, const std::string& name) {
+void AssumedHosts::add(const Host& host) {
+  names_.insert(host.attrs.name);
+  view_.imagine_host(host);
+}
+
+void AssumedHosts::add(const Pool& pool, const std::string& name) {
   Host host;
   host.attrs = shape_of(pool, name);
   host.location = location_of(name);
-  return host;
+  add(host);
 }
 
-const std::string& UnstartedHosts::location_of(const std::string& name) {
+void AssumedHosts::remove(const std::string& name) {
+  if (names_.erase(name) != 0) view_.forget_imagined_host(name);
+}
+
+void AssumedHosts::clear() {
+  for (const std::string& name : std::exchange(names_, {})) view_.forget_imagined_host(name);
+}
+
+const std::string& AssumedHosts::location_of(const std::string& name) {
   const Policy* const policy = locations_.empty() ? view_.rules().policy("topology") : nullptr;
   for (size_t i = 0; policy != nullptr && i < policy->topology->racks.size(); ++i) {
     const Rack& rack = policy->topology->racks[i];

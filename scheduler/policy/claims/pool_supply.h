@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,17 +27,29 @@ std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms);
 // to be beside those that have joined for that job.
 std::vector<Host> booting_hosts(const View& view);
 
-// Makes the records of hosts that have not been started.
-class UnstartedHosts {
+// Hosts that have not joined, but are usable in the view while it lives.
+class AssumedHosts {
  public:
   // The view must outlive it.
-  explicit UnstartedHosts(const View& view) : view_(view) {}
+  explicit AssumedHosts(View* view) : view_(*view) {}
+  AssumedHosts(const AssumedHosts&) = delete;
+  AssumedHosts& operator=(const AssumedHosts&) = delete;
+  ~AssumedHosts() { clear(); }
 
-  Host host_of(const Pool& pool, const std::string& name);
+  // A host that is starting, or an unused name of a pool.
+  void add(const Host& host);
+  void add(const Pool& pool, const std::string& name);
+  // No job may be on the host.
+  void remove(const std::string& name);
+  void clear();
+  bool has(const std::string& name) const { return names_.count(name) != 0; }
+  size_t size() const { return names_.size(); }
+  // Where a host that has not been started is taken to be.
   const std::string& location_of(const std::string& name);
 
  private:
-  const View& view_;
+  View& view_;
+  std::set<std::string> names_;
   std::map<std::string, std::string> locations_;  // from the topology, once one is needed
 };
 

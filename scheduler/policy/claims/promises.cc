@@ -135,7 +135,7 @@ void Promises::settle_limited(const Waiting& limited, int64_t earlier_ms) {
   if (promised_ms == 0) return;
   std::multimap<int64_t, const JobRecord*> ending;
   const std::vector<const JobRecord*> sharers = sharers_of(view_, *job.key);
-  work_of_limited_ += kLooksOfLimits * sharers.size();
+  work_of_limited_ += kWorkOfLimits * sharers.size();
   for (const JobRecord* const other : sharers) {
     const int64_t ends_ms = view_.jobs().latest_end_ms(*other);
     if (ends_ms != 0 && ends_ms <= promised_ms) ending.emplace(ends_ms, other);
@@ -219,7 +219,7 @@ void Promises::record(const Waiting& waiting, const Proposal& way) {
 
   const int64_t now_ms = view_.now_ms(), duration_ms = view_.duration_ms(key);
   if (plans_all_ || unreserved_ms(way.hosts, key, now_ms, duration_ms) > now_ms) return;
-  open_hosts_.close(numbers_of(way.hosts));
+  open_hosts_.close(way.hosts);
   // A job that needs particular hosts, or may wait for ever, does not keep others from a promise.
   if ((key.shape() == nullptr || key.shape()->wanted == 0) &&
       (way.start_ms != kNever || !view_.is_overdue(job.id, now_ms))) {

@@ -227,7 +227,7 @@ Fit Schedule::fit_now(const Candidate& job, const Where& where) {
   return fit(job, where, {std::cref(select), std::nullopt, now_ms_});
 }
 
-Refusal Schedule::with_true_keeper(const Candidate& job, const Where& where, Refusal refusal) {
+Refusal Schedule::with_true_blocker(const Candidate& job, const Where& where, Refusal refusal) {
   const ClassKey& key = *job.key;
   const bool needs_one_host = key.nodes == 1 && key.has_equal_shares() && !key.racks.exclusive;
   if (refusal.rule != Refusal::kKeptHosts || needs_one_host) return refusal;
@@ -235,13 +235,10 @@ Refusal Schedule::with_true_keeper(const Candidate& job, const Where& where, Ref
   const Permits is_unreserved = unreserved_between(now_ms_, until_ms);
   const Selection best = select_free(view_.hosts(), key, where, now_ms_, is_unreserved, &work_);
   if (best.hosts.empty()) return {Refusal::kHosts};
-  const auto keeper_of = [&](const HostSlot& host, const Need& need) {
-    return blocker_on(job, {}, host, need, view_.latest_end_ms(key, now_ms_));
-  };
-  for (const Share& share : best.hosts)
-    if (const JobId id = keeper_of(*share.host, key.of(share)); id != 0) return {refusal.rule, id};
-  for (const HostSlot* const host : best.vacated)
-    if (const JobId id = keeper_of(*host, key.vacancy()); id != 0) return {refusal.rule, id};
+  for (const auto& [host, need] : needs_on(best, key)) {
+    const JobId id = blocker_on(job, {}, *host, need, view_.latest_end_ms(key, now_ms_));
+    if (id != 0) return {refusal.rule, id};
+  }
   return refusal;
 }
 
@@ -383,9 +380,7 @@ void Schedule::close_for(const Candidate& job, const Where& where) {
     closed_by_ = promises_.first();
     has_other_queues_ = closed_by_ != 0 && view_.find(closed_by_)->queue_keys != nullptr;
   } else if (has_other_queues_ && next_waiting_ == 0 && job.id != closed_by_) {
-    IdleCluster idle;
-    idle.has_reservations = false;
-    if (!fit_on(idle, view_, *job.key, where, &work_).hosts.hosts.empty()) next_waiting_ = job.id;
+    if (!hosts_if_idle(view_, *job.key, where, &work_).hosts.empty()) next_waiting_ = job.id;
   }
 }
 
@@ -410,22 +405,6 @@ std::vector<HostSize> Schedule::sizes_open_to_promise(const ClassKey& key) {
     return {};
   }
   return promises_.open_sizes(key);
-}
-
-std::vector<uint32_t> numbers_of(const Selection& hosts) {
-  std::vector<uint32_t> numbers;
-  numbers.reserve(hosts.hosts.size() + hosts.vacated.size());
-  for (const Share& share : hosts.hosts) numbers.push_back(share.host->number);
-  for (const HostSlot* const host : hosts.vacated) numbers.push_back(host->number);
-  return numbers;
-}
-
-Where only_on(const std::vector<uint32_t>& numbers, const Where& where) {
-  std::vector<bool> is_listed(size_t{*std::max_element(numbers.begin(), numbers.end())} + 1);
-  for (const uint32_t number : numbers) is_listed[number] = true;
-  return where.only([is_listed = std::move(is_listed)](const HostSlot& host) {
-    return host.number < is_listed.size() && is_listed[host.number];
-  });
 }
 
 }  // namespace xce::sched

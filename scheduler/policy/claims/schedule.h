@@ -73,8 +73,8 @@ class Schedule {
   // With the room that is free now.
   Fit fit_now(const Candidate& job, const Where& where);
   // fit_now() names the job that keeps the first refused host, which may be of no use to a job on
-  // several hosts. This looks at the hosts that the job would get otherwise.
-  Refusal with_true_keeper(const Candidate& job, const Where& where, Refusal refusal);
+  // several hosts. This examines the hosts that the job would get otherwise.
+  Refusal with_true_blocker(const Candidate& job, const Where& where, Refusal refusal);
 
   // The job starts. Call it before the view knows.
   void start(const Candidate& job, const Selection& hosts);
@@ -163,10 +163,6 @@ Fit fit_on_joined_hosts(const View& view, const Where& where, const FitOn& fit) 
       fit(where.only([&view](const HostSlot& host) { return view.has_joined_primary(host); }));
   return joined.refusal ? found : joined;
 }
-
-// The numbers of the hosts, including the vacated ones, and `where` narrowed to such numbers.
-std::vector<uint32_t> numbers_of(const Selection& hosts);
-Where only_on(const std::vector<uint32_t>& numbers, const Where& where);
 
 }  // namespace xce::sched
 

@@ -282,9 +282,7 @@ Reason limit_on_free_room(const View& view, const ClassKey& key, const Limit& li
                           size_t* looks) {
   const Reason reason{limit.why, limit_words(view, key, limit, view.now_ms())};
   if (!may_exceed_limits_on_hosts(view, key) || limit_of(view, key)) return reason;
-  IdleCluster idle;
-  idle.has_reservations = false;
-  if (fit_on(idle, view, key, view.where(key, looks), looks).hosts.hosts.empty()) return reason;
+  if (hosts_if_idle(view, key, view.where(key, looks), looks).hosts.empty()) return reason;
   return {reason.why, with_remark(reason.words,
                                   "; it also waits for other hosts or GPUs that its limits cover")};
 }

@@ -9,17 +9,17 @@
 namespace xce::sched {
 
 std::shared_ptr<const Allowance> allowance_of(const View& view, const ClassKey& key,
-                                              const UseOfHolder& used, size_t* looks) {
+                                              const UseOfHolder& used, size_t* work) {
   const auto covers = [&view, &key, used](std::vector<Share> hosts) {
     return !(used ? limit_for(view, key, use_on(view, key, hosts), used)
                   : limit_on(view, key, &hosts));
   };
   // By the kind of the host, its place if that matters, the tasks and the part.
   using Loads = std::map<std::tuple<uint32_t, uint32_t, uint32_t, uint32_t>, double>;
-  const auto load_of = [&view, &key, used, looks,
+  const auto load_of = [&view, &key, used, work,
                         loads = std::make_shared<Loads>()](const Share& share) {
     const auto measure = [&] {
-      if (looks != nullptr) *looks += kLooksOfLimits;
+      if (work != nullptr) *work += kWorkOfLimits;
       return load_on_limits(view, key, use_on(view, key, {share}), used);
     };
     const HostSlot& host = *share.host;
@@ -29,13 +29,13 @@ std::shared_ptr<const Allowance> allowance_of(const View& view, const ClassKey& 
     if (is_new) load->second = measure();
     return load->second;
   };
-  return std::make_shared<const Allowance>(Allowance{covers, load_of, looks});
+  return std::make_shared<const Allowance>(Allowance{covers, load_of, work});
 }
 
 std::optional<Where> beside_kept_parts(const View& view, const ClassKey& key, const Where& where,
-                                       TakesKeptPart takes_kept_part, size_t* looks) {
+                                       TakesKeptPart takes_kept_part, size_t* work) {
   if (where.allowance() == nullptr && !where.is_filtered()) return std::nullopt;
-  Allowance left = *allowance_of(view, key, {}, looks);
+  Allowance left = *allowance_of(view, key, {}, work);
   left.covers = [&view, &key, takes = std::move(takes_kept_part)](std::vector<Share> hosts) {
     return !limit_on(view, key, &hosts) && !takes(hosts);
   };

@@ -12,10 +12,10 @@
 
 namespace xce::sched {
 
-// Without `used`, the running jobs count. The view, the key and `looks`, which may be null, must
+// Without `used`, the running jobs count. The view, the key and `work`, which may be null, must
 // outlive the result.
 std::shared_ptr<const Allowance> allowance_of(const View& view, const ClassKey& key,
-                                              const UseOfHolder& used, size_t* looks);
+                                              const UseOfHolder& used, size_t* work);
 
 // Whether a job on these hosts would use a part of a limit that is kept for an earlier job.
 using TakesKeptPart = std::function<bool(const std::vector<Share>& hosts)>;
@@ -23,7 +23,7 @@ using TakesKeptPart = std::function<bool(const std::vector<Share>& hosts)>;
 // Lets the selector know those parts, too. Empty if the job counts the same on any hosts of `where`,
 // which is from allowed_hosts().
 std::optional<Where> beside_kept_parts(const View& view, const ClassKey& key, const Where& where,
-                                       TakesKeptPart takes_kept_part, size_t* looks);
+                                       TakesKeptPart takes_kept_part, size_t* work);
 
 }  // namespace xce::sched
 

@@ -29,10 +29,10 @@ std::set<uint32_t> reserved_racks(const View& view, const ClassKey& key, int64_t
 }
 
 Selection first_hosts(const HostPool& pool, const ClassKey& key, const Where& where,
-                      const OfferOf& offer_of, size_t* looks) {
+                      const OfferOf& offer_of, size_t* work) {
   Selection first;
   for (const auto& [name, host] : pool.hosts()) {
-    ++*looks;
+    ++*work;
     if (!host.usable() || !where.allows(host) || offer_of(host, key).tasks == 0) continue;
     first.hosts.push_back({&host, key.need.tasks});
     if (first.hosts.size() == key.nodes) return first;
@@ -43,10 +43,10 @@ Selection first_hosts(const HostPool& pool, const ClassKey& key, const Where& wh
 }  // namespace
 
 IdleFit fit_on(const IdleCluster& cluster, const View& view, const ClassKey& key,
-               const Where& where, size_t* looks) {
+               const Where& where, size_t* work) {
   if (key.licenses() != nullptr && !view.hosts().licenses().could_fit(*key.licenses())) return {};
   size_t ignored = 0;
-  size_t& work = looks != nullptr ? *looks : ignored;
+  if (work == nullptr) work = &ignored;
   const int64_t now_ms = view.now_ms(), until_ms = later(now_ms, view.duration_ms(key));
   const std::set<uint32_t> reserved =
       cluster.has_reservations ? reserved_racks(view, key, until_ms) : std::set<uint32_t>();
@@ -64,9 +64,9 @@ IdleFit fit_on(const IdleCluster& cluster, const View& view, const ClassKey& key
   };
   const auto select = [&](const Where& some) {
     if (!cluster.cost_of && takes_any_hosts(key, some)) {
-      return first_hosts(view.hosts(), key, some, offer_of, &work);
+      return first_hosts(view.hosts(), key, some, offer_of, work);
     }
-    work += view.hosts().hosts().size();
+    *work += view.hosts().hosts().size();
     Supply supply = each_host(view.hosts(), kNever, offer_of);
     supply.all_idle = true;
     supply.most_hosts = cluster.gives_fewest_hosts ? 1 : 0;
@@ -82,8 +82,12 @@ IdleFit fit_on(const IdleCluster& cluster, const View& view, const ClassKey& key
   return {std::move(found), {}};
 }
 
-bool fits_idle_cluster(const View& view, const ClassKey& key, const Where& where, size_t* looks) {
-  return !limit_of(view, key) && !fit_on({}, view, key, where, looks).hosts.hosts.empty();
+Selection hosts_if_idle(const View& view, const ClassKey& key, const Where& where, size_t* work) {
+  return fit_on({{}, /*has_reservations=*/false}, view, key, where, work).hosts;
+}
+
+bool fits_idle_cluster(const View& view, const ClassKey& key, const Where& where, size_t* work) {
+  return !limit_of(view, key) && !fit_on({}, view, key, where, work).hosts.hosts.empty();
 }
 
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where) {

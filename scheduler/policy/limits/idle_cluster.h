@@ -24,12 +24,14 @@ struct IdleFit {
   Limit limit;      // if only that keeps it off the hosts
 };
 
-// Adds the work to `looks`, which may be null.
+// Adds its work units to `work`, which may be null.
 IdleFit fit_on(const IdleCluster& cluster, const View& view, const ClassKey& key,
-               const Where& where, size_t* looks);
+               const Where& where, size_t* work);
 
+// The hosts that it would get there, reserved or not. Empty if its limits cover none.
+Selection hosts_if_idle(const View& view, const ClassKey& key, const Where& where, size_t* work);
 // Whether it fits beside the reservations and the running jobs' part of the limits.
-bool fits_idle_cluster(const View& view, const ClassKey& key, const Where& where, size_t* looks);
+bool fits_idle_cluster(const View& view, const ClassKey& key, const Where& where, size_t* work);
 // The limit that the job would exceed there, reserved or not, if it depends on the hosts.
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where);
 

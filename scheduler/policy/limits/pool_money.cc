@@ -90,13 +90,13 @@ bool pays_for_new_hosts(const View& view, const Pool& pool, const ClassKey& key)
                      end_after_boot_ms(view, key, now_ms, longest_boot_ms(pool)));
 }
 
-Where within_pool_money(const View& view, const ClassKey& key, const Where& where, size_t* looks) {
+Where within_pool_money(const View& view, const ClassKey& key, const Where& where, size_t* work) {
   if (!view.rules().has_pools()) return where;
   const int64_t now_ms = view.now_ms();
   std::set<const HostSlot*> unpaid;
   for (const Pool* const pool : view.rules().pools()) {
     if (!has_spending_limit(*pool)) continue;
-    if (looks != nullptr) *looks += view.rules().hosts_of_pool(pool->name).size();
+    if (work != nullptr) *work += view.rules().hosts_of_pool(pool->name).size();
     const std::vector<PaidHost> hosts = paid_hosts_of(view, *pool, now_ms);
     const Commitments commitments = commitments_for(hosts, *pool, now_ms, 0);
     const uint32_t count = hosts_taken_of(*pool, key);

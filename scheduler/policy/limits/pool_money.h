@@ -16,8 +16,8 @@ Commitments commitments_of(const View& view, const Pool& pool, int64_t now_ms, u
 // Whether the money that is not committed covers the job on hosts that have yet to be started.
 bool pays_for_new_hosts(const View& view, const Pool& pool, const ClassKey& key);
 
-// Leaves out the hosts on which their pool could not pay for the job. `looks` may be null.
-Where within_pool_money(const View& view, const ClassKey& key, const Where& where, size_t* looks);
+// Leaves out the hosts on which their pool could not pay for the job. `work` may be null.
+Where within_pool_money(const View& view, const ClassKey& key, const Where& where, size_t* work);
 
 }  // namespace xce::sched
 

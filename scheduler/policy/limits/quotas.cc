@@ -85,38 +85,40 @@ bool check_gres(const std::vector<Gres>& limits, const Holder& holder, const Use
   });
 }
 
-bool check_budgets(const SiteRules::Budgets& of, const Holder& holder, const Use& use,
-                   const ClassKey& key, const JobUse& job, const Report& report) {
-  for (const TimeBudget& budget : of.per_job) {
+// Reports each budget that the job uses, whether or not it covers the job.
+bool each_budget(const SiteRules::Budgets& of, const Holder& holder, const Use& use,
+                 const ClassKey& key, const JobUse& job, const Report& report) {
+  const auto report_one = [&](const TimeBudget& budget, Limit::Of scope) {
     const std::optional<Resources::Kind> kind = Resources::kind_named(budget.resource);
-    if (!kind || job.rates.ppm(*kind) == 0) continue;
-    Limit limit{why_of(holder), Limit::kJobBudget, budget.minutes, holder, budget.resource};
-    limit.needed_s = job.rates.during(*kind, key.time_limit_s);
-    if ((key.time_limit_s == 0 || limit.needed_s > saturating_multiply(budget.minutes, 60)) &&
-        !report(std::move(limit)))
-      return false;
-  }
-  for (size_t i = 0; of && i < of.budgets->size(); ++i) {
-    const TimeBudget& budget = (*of.budgets)[i];
-    const std::optional<Resources::Kind> kind = Resources::kind_named(budget.resource);
-    if (!kind || job.rates.ppm(*kind) == 0) continue;
-    Limit limit{why_of(holder), Limit::kBudget, budget.minutes, holder, budget.resource};
-    limit.used_s = used_seconds(*of.used, budget.resource);
-    limit.reserved_s = use.reserved_s[*kind];
-    limit.needed_s = job.rates.during(*kind, key.budgeted_s());
-    const uint64_t total_s =
-        saturating_add(saturating_add(limit.used_s, limit.reserved_s), limit.needed_s);
-    if ((key.time_limit_s == 0 || total_s > saturating_multiply(budget.minutes, 60)) &&
-        !report(std::move(limit)))
-      return false;
-  }
+    if (!kind || job.rates.ppm(*kind) == 0) return true;
+    Limit limit{why_of(holder), scope, budget.minutes, holder, budget.resource};
+    const bool is_shared = scope == Limit::kBudget;
+    limit.needed_s = job.rates.during(*kind, is_shared ? key.budgeted_s() : key.time_limit_s);
+    limit.used_s = is_shared ? used_seconds(*of.used, budget.resource) : 0;
+    limit.reserved_s = is_shared ? use.reserved_s[*kind] : 0;
+    return report(std::move(limit));
+  };
+  for (const TimeBudget& budget : of.per_job)
+    if (!report_one(budget, Limit::kJobBudget)) return false;
+  for (size_t i = 0; of && i < of.budgets->size(); ++i)
+    if (!report_one((*of.budgets)[i], Limit::kBudget)) return false;
   return true;
+}
+
+bool counts_types(const View& view, const Holder& holder) {
+  return view.budgets(holder) || !view.rules().gres_limits(holder).empty();
 }
 
 // get_job() is called only if there are limits.
 template <typename GetJob>
 void check_amounts(const View& view, const ClassKey& key, const GetJob& get_job,
                    const UseOfHolder& used, const Report& report) {
+  const auto check_budget = [&](Limit limit) {
+    const uint64_t total_s =
+        saturating_add(saturating_add(limit.used_s, limit.reserved_s), limit.needed_s);
+    return (key.time_limit_s != 0 && total_s <= saturating_multiply(limit.most, 60)) ||
+           report(std::move(limit));
+  };
   bool goes_on = true;
   view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
     if (!goes_on || !is_limited(view, holder, quota)) return;
@@ -132,34 +134,23 @@ void check_amounts(const View& view, const ClassKey& key, const GetJob& get_job,
     const Use& use = used ? used(holder, &scratch) : view.running().of(holder);
     goes_on = goes_on && check_quota(quota, holder, use, job, report) &&
               check_gres(view.rules().gres_limits(holder), holder, use, job, report) &&
-              check_budgets(view.budgets(holder), holder, use, key, job, report);
+              each_budget(view.budgets(holder), holder, use, key, job, check_budget);
   });
 }
 
-bool check_access(const View& view, const ClassKey& key, const Holder& in_queue,
-                  const Report& report) {
-  const CodedText why = access_refusal(view, key, *view.queue(static_cast<NameId>(in_queue.name)));
-  return why.empty() ||
-         report({why.is(code::kQueueRejectsQos) ? Why::kQosLimit : Why::kAccountLimit,
-                 Limit::kAccess, 0, in_queue});
-}
-
-// The queues in which a job has parts, but does not count. False: `report` has asked to stop.
-bool check_part_queues(const View& view, const ClassKey& key, const Report& report) {
-  const uint32_t time_s = view.rules().time_limit_s(key);
-  for (const std::string& name : key.terms->queues) {
-    const NameId id = queue_id_of(view.rules(), name);
-    const Queue* const queue = view.queue(id);
-    if (queue == nullptr || id == key.queue) continue;
-    const Holder holder{Holder::kQueue, id};
-    if (!queue->active && !report({Why::kQueueStopped, Limit::kOther, 0, holder})) return false;
-    if (!check_access(view, key, holder, report)) return false;
-    if (queue->max_time_s != 0 && (time_s == 0 || time_s > queue->max_time_s) &&
-        !key.admin_time_limit &&
-        !report({Why::kQueueLimit, Limit::kTime, queue->max_time_s, holder}))
-      return false;
+// The rules of a queue that do not depend on other jobs. False: `report` has asked to stop.
+bool check_queue(const View& view, const ClassKey& key, NameId id, uint64_t time_s,
+                 const Report& report) {
+  const Queue* const queue = view.queue(id);
+  if (queue == nullptr) return true;
+  const Holder holder{Holder::kQueue, id};
+  if (!queue->active && !report({Why::kQueueStopped, Limit::kOther, 0, holder})) return false;
+  if (const CodedText refusal = access_refusal(view, key, *queue); !refusal.empty()) {
+    const Why why = refusal.is(code::kQueueRejectsQos) ? Why::kQosLimit : Why::kAccountLimit;
+    if (!report({why, Limit::kAccess, 0, holder})) return false;
   }
-  return true;
+  return queue->max_time_s == 0 || time_s <= queue->max_time_s || key.admin_time_limit ||
+         report({Why::kQueueLimit, Limit::kTime, queue->max_time_s, holder});
 }
 
 void check_class(const View& view, const ClassKey& key, const Report& report) {
@@ -169,17 +160,14 @@ void check_class(const View& view, const ClassKey& key, const Report& report) {
         !report({Why::kArrayLimit, Limit::kJobs, key.array_limit, array}))
       return;
   }
-  const Queue* const queue = view.queue(key.queue);
-  const Holder in_queue{Holder::kQueue, key.queue};
-  if (queue != nullptr && !queue->active &&
-      !report({Why::kQueueStopped, Limit::kOther, 0, in_queue}))
-    return;
-  if (queue != nullptr && !check_access(view, key, in_queue, report)) return;
-  if (queue != nullptr && queue->max_time_s != 0 && key.time_limit_s > queue->max_time_s &&
-      !key.admin_time_limit &&
-      !report({Why::kQueueLimit, Limit::kTime, queue->max_time_s, in_queue}))
-    return;
-  if (key.spans_queues() && !check_part_queues(view, key, report)) return;
+  if (!check_queue(view, key, key.queue, key.time_limit_s, report)) return;
+  // The queues in which a job has parts, but does not count.
+  for (size_t i = 0; key.spans_queues() && i < key.terms->queues.size(); ++i) {
+    const NameId id = queue_id_of(view.rules(), key.terms->queues[i]);
+    const uint64_t time_s = view.time_limit_s(key);
+    if (id != key.queue && !check_queue(view, key, id, time_s == 0 ? UINT64_MAX : time_s, report))
+      return;
+  }
   if (key.terms && !key.terms->reservation.empty()) {
     const HostReservation* const in = view.reservation(key);
     if ((in == nullptr || !in->times.is_active(view.now_ms()) ||
@@ -225,16 +213,20 @@ CodedText access_refusal(const View& view, const ClassKey& key, const Queue& que
   return is_unsure ? CodedText() : why;
 }
 
+bool has_limits_by_type(const View& view, const ClassKey& key) {
+  return any_holder(view, key, [&view](const Holder& holder, const Quota& /*quota*/) {
+    return counts_types(view, holder);
+  });
+}
+
 bool is_limited(const View& view, const Holder& holder, const Quota& quota) {
-  return has_limits(quota) || view.budgets(holder) || !view.rules().gres_limits(holder).empty();
+  return has_limits(quota) || counts_types(view, holder);
 }
 
 bool is_under_limits(const View& view, const ClassKey& key) {
-  bool limited = false;
-  view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
-    limited = limited || is_limited(view, holder, quota);
+  return any_holder(view, key, [&view](const Holder& holder, const Quota& quota) {
+    return is_limited(view, holder, quota);
   });
-  return limited;
 }
 
 bool has_room_in_totals(const View& view, const Holder& holder, const Quota& quota, const Use& use,
@@ -274,17 +266,11 @@ double load_on_limits(const View& view, const ClassKey& key, const JobUse& job,
     }
     for (const Gres& limit : view.rules().gres_limits(holder))
       add(job.ppm_of(limit.name), use.ppm_of(limit.name), in_ppm(limit.count));
-    const SiteRules::Budgets of = view.budgets(holder);
-    for (const TimeBudget& budget : of.per_job)
-      if (const std::optional<Resources::Kind> kind = Resources::kind_named(budget.resource))
-        add(job.rates.during(*kind, key.time_limit_s), 0, saturating_multiply(budget.minutes, 60));
-    for (size_t i = 0; of && i < of.budgets->size(); ++i) {
-      const TimeBudget& budget = (*of.budgets)[i];
-      if (const std::optional<Resources::Kind> kind = Resources::kind_named(budget.resource))
-        add(job.rates.during(*kind, key.budgeted_s()),
-            saturating_add(used_seconds(*of.used, budget.resource), use.reserved_s[*kind]),
-            saturating_multiply(budget.minutes, 60));
-    }
+    each_budget(view.budgets(holder), holder, use, key, job, [&add](const Limit& limit) {
+      add(limit.needed_s, saturating_add(limit.used_s, limit.reserved_s),
+          saturating_multiply(limit.most, 60));
+      return true;
+    });
   });
   return load;
 }
@@ -347,8 +333,7 @@ namespace {
 // Budgets and limits on billing count memory through its weight.
 bool counts_memory(const View& view, const Holder& holder, const Quota& quota) {
   return quota_limit(quota, &Quota::max_memory_mb) ||
-         quota_limit(quota, &Quota::max_job_memory_mb) || view.budgets(holder) ||
-         !view.rules().gres_limits(holder).empty();
+         quota_limit(quota, &Quota::max_job_memory_mb) || counts_types(view, holder);
 }
 
 // Whether the limits may let the job start on some hosts but not on others.
@@ -356,55 +341,46 @@ bool limits_depend_on_hosts(const View& view, const ClassKey& key) {
   if (!may_get_more(view, key)) return false;
   const bool grows = key.exclusivity() != Exclusivity::kNone || key.need.all_memory ||
                      shards_in(key.need.gres) != 0 || key.parts() != 0;
-  bool depends = false;
-  view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
-    const bool by_type = !key.need.gres.empty() &&
-                         (view.budgets(holder) || !view.rules().gres_limits(holder).empty());
+  return any_holder(view, key, [&](const Holder& holder, const Quota& quota) {
+    const bool by_type = !key.need.gres.empty() && counts_types(view, holder);
     // Far from the limit, any hosts will do.
     const bool by_name =
         limits_hosts(quota) &&
         view.running().of(holder).jobs_by_host.size() + key.nodes > quota.max_hosts;
     const bool by_memory = hosts_decide_memory(view, key) && counts_memory(view, holder, quota);
-    depends =
-        depends || by_type || by_name || by_memory || (grows && is_limited(view, holder, quota));
+    return by_type || by_name || by_memory || (grows && is_limited(view, holder, quota));
   });
-  return depends;
 }
 
 // Whether a limit counts something of which a job can take more on more hosts.
 bool limits_an_amount(const View& view, const ClassKey& key) {
-  bool limits = false;
-  view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
-    limits = limits || view.budgets(holder) || !view.rules().gres_limits(holder).empty();
-    for (const auto& check : kChecks)
-      limits = limits || (check.of != Limit::kJobs && quota_limit(quota, check.field));
+  return any_holder(view, key, [&](const Holder& holder, const Quota& quota) {
+    return counts_types(view, holder) ||
+           std::any_of(std::begin(kChecks), std::end(kChecks), [&quota](const auto& check) {
+             return check.of != Limit::kJobs && quota_limit(quota, check.field);
+           });
   });
-  return limits;
 }
 
-Where within_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks,
-                    const UseOfHolder& used = {}) {
+Where without_excessive_hosts(const View& view, const ClassKey& key, const Where& where,
+                              size_t* work, const UseOfHolder& used = {}) {
+  if (!limits_depend_on_hosts(view, key)) return where;
   const bool by_type = where.has_gpu_choices(key);
   const auto verdicts =
       std::make_shared<std::map<std::tuple<uint32_t, uint32_t, uint32_t>, bool>>();
-  const auto is_within = [&view, &key, looks, used, by_type, verdicts](const HostSlot& host,
-                                                                       uint32_t part) {
+  const auto is_within = [&view, &key, work, used, by_type, verdicts](const HostSlot& host,
+                                                                      uint32_t part) {
     // The selector decides these.
     if (!host.could_fit(key.need) || (by_type && host.has_mixed_gpus())) return true;
     const auto [verdict, is_new] =
         verdicts->try_emplace({host.kind, limited_place_of(view, key, host), part});
     if (is_new)
       verdict->second = !limit_for(view, key, use_on(view, key, {{&host, 1, part}}), used);
-    if (is_new && looks != nullptr) *looks += kLooksOfLimits;
+    if (is_new && work != nullptr) *work += kWorkOfLimits;
     return verdict->second;
   };
   if (key.parts() != 0) return where.only_for_parts(is_within);
   return where.only([is_within](const HostSlot& host) { return is_within(host, 0); });
-}
-
-Where without_excessive_hosts(const View& view, const ClassKey& key, Where where, size_t* looks) {
-  if (limits_depend_on_hosts(view, key)) return within_limits(view, key, where, looks);
-  return where;
 }
 
 bool are_covered(const View& view, const ClassKey& key, const std::vector<Share>& hosts) {
@@ -441,44 +417,43 @@ bool spreads_under_limits(const View& view, const ClassKey& key) {
 
 }  // namespace
 
-Where with_covered_spread(const View& view, const ClassKey& key, const Where& where,
-                          size_t* looks) {
+Where with_covered_spread(const View& view, const ClassKey& key, const Where& where, size_t* work) {
   if (!spreads_under_limits(view, key)) return where;
   const auto select = [&](const Where& some, const std::vector<Share>& among) {
-    if (looks != nullptr) *looks += among.empty() ? view.hosts().hosts().size() : among.size();
+    if (work != nullptr) *work += among.empty() ? view.hosts().hosts().size() : among.size();
     if (!among.empty()) return select_among_idle(among, key, some);
-    return select_if_idle(view.hosts(), key, without_excessive_hosts(view, key, some, looks));
+    return select_if_idle(view.hosts(), key, without_excessive_hosts(view, key, some, work));
   };
   return narrow_spread(view, key, where, select).value_or(where);
 }
 
 std::optional<Where> spread_on_free_hosts(const View& view, const ClassKey& key, const Where& where,
-                                          size_t* looks) {
+                                          size_t* work) {
   if (!spreads_under_limits(view, key)) return std::nullopt;
   const int64_t now_ms = view.now_ms(), until_ms = later(now_ms, view.duration_ms(key));
   const Permits is_unreserved = unreserved_between(now_ms, until_ms);
   const auto select = [&](const Where& all, const std::vector<Share>& /*among*/) {
     const Where some = all.with_allowance(nullptr);  // which would spread the job less widely
-    return select_now(view.hosts(), key, some, now_ms, is_unreserved, looks);
+    return select_now(view.hosts(), key, some, now_ms, is_unreserved, work);
   };
   if (are_covered(view, key, select(where, {}))) return std::nullopt;
-  const Where widest = without_excessive_hosts(view, key, view.where(key, looks), looks);
+  const Where widest = without_excessive_hosts(view, key, view.where(key, work), work);
   return narrow_spread(view, key, widest, select);
 }
 
-Where under_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks,
+Where under_limits(const View& view, const ClassKey& key, const Where& where, size_t* work,
                    const UseOfHolder& used) {
   const bool by_host = limits_depend_on_hosts(view, key);
-  Where some = by_host ? within_limits(view, key, where, looks, used) : where;
+  Where some = by_host ? without_excessive_hosts(view, key, where, work, used) : where;
   const bool has_choices = key.shape() != nullptr
                                ? limits_an_amount(view, key)
                                : by_host && (key.nodes > 1 || where.has_gpu_choices(key));
-  return has_choices ? some.with_allowance(allowance_of(view, key, used, looks)) : some;
+  return has_choices ? some.with_allowance(allowance_of(view, key, used, work)) : some;
 }
 
-Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks) {
-  const Where paid = within_pool_money(view, key, view.where(key, looks), looks);
-  return under_limits(view, key, with_covered_spread(view, key, paid, looks), looks);
+Where allowed_hosts(const View& view, const ClassKey& key, size_t* work) {
+  const Where paid = within_pool_money(view, key, view.where(key, work), work);
+  return under_limits(view, key, with_covered_spread(view, key, paid, work), work);
 }
 
 bool may_exceed_limits_on_hosts(const View& view, const ClassKey& key) {

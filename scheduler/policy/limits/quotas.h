@@ -48,8 +48,8 @@ struct Limit {
   }
 };
 
-// What checking a job's limits costs, in looks at a host.
-inline constexpr size_t kLooksOfLimits = 16;
+// What checking a job's limits costs, in work units.
+inline constexpr size_t kWorkOfLimits = 16;
 
 // Returns what a holder uses. It may fill `scratch`, and return that.
 using UseOfHolder = std::function<const Use&(const Holder& holder, Use* scratch)>;
@@ -68,6 +68,16 @@ Limit limit_of(const View& view, const ClassKey& key);
 CodedText access_refusal(const View& view, const ClassKey& key, const Queue& queue);
 // As limit_of(), but it returns every limit.
 std::vector<Limit> limits_of(const View& view, const ClassKey& key);
+// Whether is(holder, quota) is true for a holder of the job.
+template <typename Is>
+bool any_holder(const View& view, const ClassKey& key, const Is& is) {
+  bool found = false;
+  view.each_holder(
+      key, [&](const Holder& holder, const Quota& quota) { found = found || is(holder, quota); });
+  return found;
+}
+// Whether the job's limits can depend on the types of its GPUs.
+bool has_limits_by_type(const View& view, const ClassKey& key);
 bool is_limited(const View& view, const Holder& holder, const Quota& quota);
 // The same for any holder of the job.
 bool is_under_limits(const View& view, const ClassKey& key);
@@ -83,18 +93,18 @@ Limit limit_on(const View& view, const ClassKey& key, std::vector<Share>* hosts)
 
 // Keeps a job that spreads its tasks to as many hosts as its limits cover. It judges by an idle
 // cluster, so limit_on() must still check the hosts that the job gets.
-Where with_covered_spread(const View& view, const ClassKey& key, const Where& where, size_t* looks);
+Where with_covered_spread(const View& view, const ClassKey& key, const Where& where, size_t* work);
 // The free hosts can be smaller than those of an idle cluster. If such a job can start now, but not
 // with `where`, returns what to use instead. Promises must not use it, as they include busy hosts.
 std::optional<Where> spread_on_free_hosts(const View& view, const ClassKey& key, const Where& where,
-                                          size_t* looks);
+                                          size_t* work);
 // Leaves out the hosts on which one share of the job alone would exceed a limit, and lets the
-// selector know the limits for the others. The work is added to `looks`, which may be null. The key
-// and `looks` must outlive the result.
-Where under_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks,
+// selector know the limits for the others. Its cost is added to `work`, which may be null. The key
+// and `work` must outlive the result.
+Where under_limits(const View& view, const ClassKey& key, const Where& where, size_t* work,
                    const UseOfHolder& used = {});
 // The same for the hosts that the job's terms and its queue allow.
-Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks);
+Where allowed_hosts(const View& view, const ClassKey& key, size_t* work);
 // Whether a job that is within its limits by limit_of() may exceed them on some hosts.
 bool may_exceed_limits_on_hosts(const View& view, const ClassKey& key);
 

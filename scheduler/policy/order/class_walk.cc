@@ -7,10 +7,10 @@
 namespace xce::sched {
 namespace {
 
-// Computing a standing costs as much as sketching this number of classes.
-constexpr size_t kSketchesPerStanding = 8;
+// Computing a standing costs as much as this number of rough ranks.
+constexpr size_t kRoughRanksPerStanding = 8;
 
-bool is_sketched_later(const Sketch& a, const Sketch& b) { return b < a; }
+bool is_roughly_later(const RoughRank& a, const RoughRank& b) { return b < a; }
 
 JobId head_of(const JobClass& cls) { return cls.waiting.empty() ? 0 : cls.waiting.begin()->first; }
 
@@ -39,7 +39,7 @@ void ClassWalk::add_line(const Line& line, const JobIndex::Heads& heads) {
   Entry& entry = entries_.emplace_back();
   entry.line = line;
   waiting_.push_back(&entry);
-  if (const std::optional<Sketch> first = ranking_.first_sketch(line, heads)) {
+  if (const std::optional<RoughRank> first = ranking_.first_rough_rank(line, heads)) {
     return set_bound(&entry, *first);
   }
   const auto& [position, head] = *heads.begin();
@@ -51,7 +51,7 @@ void ClassWalk::add_line(const Line& line, const JobIndex::Heads& heads) {
   rank(&entry);
 }
 
-void ClassWalk::set_bound(Entry* line, const Sketch& first) const {
+void ClassWalk::set_bound(Entry* line, const RoughRank& first) const {
   line->standing = ranking_.bound_of(line->line, first);
   line->arrival = first.arrival;
 }
@@ -101,7 +101,7 @@ void ClassWalk::sift(ClassFilter* sieve) {
   std::make_heap(waiting_.begin(), waiting_.end(), is_later);
 }
 
-// Sketches the classes of the line. False: none of them gets a turn.
+// Ranks the classes of the line roughly. False: none of them gets a turn.
 bool ClassWalk::begin_line(Entry* line) {
   const auto heads = view_.ready().lines().find(line->line);
   if (heads == view_.ready().lines().end()) return false;
@@ -109,27 +109,27 @@ bool ClassWalk::begin_line(Entry* line) {
     return is_skipped(entry.second, full);
   };
   if (std::all_of(heads->second.begin(), heads->second.end(), is_left_out)) return false;
-  line->rest = &sketches_.emplace_back(ranking_.sketch(line->line, heads->second));
+  line->rest = &rough_ranks_.emplace_back(ranking_.rough_ranks(line->line, heads->second));
   line->weighting = ranking_.weighting_of(line->line);
   heads_ += line->rest->size();
-  std::make_heap(line->rest->begin(), line->rest->end(), is_sketched_later);
+  std::make_heap(line->rest->begin(), line->rest->end(), is_roughly_later);
   return true;
 }
 
 // Gives the first class of the line an entry of its own.
 void ClassWalk::open(Entry* line) {
   if (line->rest == nullptr && !begin_line(line)) return;
-  std::vector<Sketch>& rest = *line->rest;
+  std::vector<RoughRank>& rest = *line->rest;
   const bool full = is_full(line->line);
-  const auto is_left_out = [&](const Sketch& one) { return is_skipped(one.head, full); };
-  // Sifting takes a look at each class, so it is done once for each cause.
+  const auto is_left_out = [&](const RoughRank& one) { return is_skipped(one.head, full); };
+  // Sifting examines each class, so it is done once for each cause.
   const auto causes = static_cast<uint8_t>((full ? 1 : 0) + sieves_);
   if (std::exchange(line->sifted_for, causes) != causes) {
     rest.erase(std::remove_if(rest.begin(), rest.end(), is_left_out), rest.end());
     if (rest.empty()) return;
-    std::make_heap(rest.begin(), rest.end(), is_sketched_later);
+    std::make_heap(rest.begin(), rest.end(), is_roughly_later);
   }
-  std::pop_heap(rest.begin(), rest.end(), is_sketched_later);
+  std::pop_heap(rest.begin(), rest.end(), is_roughly_later);
   Entry entry = *line;
   entry.cls = rest.back().head.cls;
   push(std::move(entry), rest.back().head.id, rest.back().head.eligible_ms);
@@ -167,16 +167,17 @@ void ClassWalk::rank_line(Entry* line, bool has_new_room) {
   if (line->rest == nullptr) {
     const auto heads = view_.ready().lines().find(line->line);
     if (heads == view_.ready().lines().end()) return;
-    if (const std::optional<Sketch> first = ranking_.first_sketch(line->line, heads->second)) {
+    if (const std::optional<RoughRank> first =
+            ranking_.first_rough_rank(line->line, heads->second)) {
       set_bound(line, *first);
     }
     return;
   }
   const std::pair<double, int64_t> weighting = ranking_.weighting_of(line->line);
   if (std::exchange(line->weighting, weighting) != weighting || has_new_room) {
-    ranking_.sketch_again(line->line, line->rest);
-    std::make_heap(line->rest->begin(), line->rest->end(), is_sketched_later);
-    ranked_again_ += line->rest->size() / kSketchesPerStanding;
+    ranking_.update_rough_ranks(line->line, line->rest);
+    std::make_heap(line->rest->begin(), line->rest->end(), is_roughly_later);
+    ranked_again_ += line->rest->size() / kRoughRanksPerStanding;
   }
   set_bound(line, line->rest->front());
 }
@@ -203,16 +204,16 @@ void ClassWalk::raise_all(int64_t priority) {
 }
 
 void ClassWalk::rank_claims_again(const Ranking::Rise& rise, Heap* heap) {
-  const auto has_new_keeper = [&](const Entry& entry) {
+  const auto has_new_blocker = [&](const Entry& entry) {
     bool found = false;
     view_.rules().accounts().each_up(entry.line.member, [&](const Member& who, const Association*) {
-      found = found || rise.new_keepers.count(who.account) != 0;
+      found = found || rise.new_blockers.count(who.account) != 0;
     });
     return found;
   };
   const size_t before = ranked_again_;
   for (Entry* const entry : *heap) {
-    if (!rise.has_new_room && !(entry->standing.is_behind_keeper && has_new_keeper(*entry))) {
+    if (!rise.has_new_room && !(entry->standing.is_behind_blocker && has_new_blocker(*entry))) {
       continue;
     }
     ++ranked_again_;
@@ -240,7 +241,7 @@ const JobClass* ClassWalk::next() {
   if (rise.priority != 0) raise_all(rise.priority);
   // Only now: what was decided about the last job moved the heads of its line.
   if (last_ != nullptr) move_on(*std::exchange(last_, nullptr));
-  if (rise.has_new_room || !rise.new_keepers.empty()) {
+  if (rise.has_new_room || !rise.new_blockers.empty()) {
     rank_claims_again(rise, &waiting_);
     rank_claims_again(rise, &deferred_);
   }

@@ -83,9 +83,9 @@ class ClassWalk {
     Standing standing;
     Arrival arrival;
     Line line;
-    const JobClass* cls = nullptr;         // null: it represents the other classes of the line,
-    std::vector<Sketch>* rest = nullptr;   // which are in this heap once one has had its turn
-    std::pair<double, int64_t> weighting;  // with which `rest` was sketched
+    const JobClass* cls = nullptr;           // null: it represents the other classes of the line,
+    std::vector<RoughRank>* rest = nullptr;  // which are in this heap once one has had its turn
+    std::pair<double, int64_t> weighting;    // with which `rest` was ranked
     JobId id = 0;
     int64_t eligible_ms = 0;
     Entitlement entitlement;
@@ -102,7 +102,7 @@ class ClassWalk {
   void rank(Entry* entry);
   void push(Entry* entry);
   void push(Entry entry, JobId id, int64_t eligible_ms);
-  void set_bound(Entry* line, const Sketch& first) const;
+  void set_bound(Entry* line, const RoughRank& first) const;
   bool is_full(const Line& line) const;
   bool is_skipped(const Head& head, bool is_full) const;
   bool begin_line(Entry* line);
@@ -120,11 +120,11 @@ class ClassWalk {
   const int64_t overdue_ms_;  // jobs that were eligible by then are overdue
   bool changed_ = false;      // so standings may have fallen
   bool resuming_ = false;
-  size_t heads_ = 0;  // that were sketched
+  size_t heads_ = 0;  // that were ranked roughly
   size_t ranked_again_ = 0;
   Turn turns_ = kBeforeAll;
   std::deque<Entry> entries_;
-  std::deque<std::vector<Sketch>> sketches_;
+  std::deque<std::vector<RoughRank>> rough_ranks_;
   Heap waiting_, deferred_;
   std::set<NameId> dropped_queues_, full_accounts_;
   std::set<Line> full_lines_;

@@ -1,4 +1,4 @@
-// Which jobs are within the guarantees of their accounts. PURE. Made anew for each walk.
+// Which jobs are within the guarantees of their accounts. PURE. Built for each walk.
 //
 // A waiting job is entitled if the guarantee covers it together with all running jobs of the account
 // (view/guaranteed_sizes.h). A guarantee protects an amount: other accounts may preempt any jobs of

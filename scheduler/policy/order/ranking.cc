@@ -12,7 +12,7 @@
 namespace xce::sched {
 namespace {
 
-constexpr size_t kLooksPerStanding = 16;
+constexpr size_t kWorkPerStanding = 16;
 
 // Leaves out each size that covers another one.
 std::vector<HostSize> smallest_of(std::vector<HostSize> sizes) {
@@ -85,7 +85,7 @@ Standing Ranking::standing(const ClassKey& key, JobId id, int64_t eligible_ms,
   if (!view_.rules().has_guarantees()) return standing;
   const Entitlement own = guarantees_.entitlement_of(key, [&](const Guarantee& guarantee) {
     const bool is_kept = is_kept_from(guarantee, standing, key.requeued.arrival(id));
-    standing.is_behind_keeper = standing.is_behind_keeper || is_kept;
+    standing.is_behind_blocker = standing.is_behind_blocker || is_kept;
     return is_kept;
   });
   standing.negated_depth = -own.depth;
@@ -104,9 +104,9 @@ Entitlement Ranking::entitlement_to_preempt(const ClassKey& key, JobId id,
 
 bool Ranking::is_kept_from(const Guarantee& guarantee, const Standing& plain,
                            Arrival arrival) const {
-  const auto& [first, of_first] = keepers_of(guarantee);
-  const Keeper& keeper = first.place.second == arrival ? of_first : first;
-  return keeper.key != nullptr && keeper.place < Place(plain, arrival);
+  const auto& [first, of_first] = blockers_of(guarantee);
+  const Blocker& blocker = first.place.second == arrival ? of_first : first;
+  return blocker.key != nullptr && blocker.place < Place(plain, arrival);
 }
 
 const LineBounds& Ranking::bounds_of(const JobIndex::Heads& heads) const {
@@ -140,11 +140,12 @@ const Guarantees::Rooms& Ranking::first_rooms_of(NameId account) const {
   return rooms->second;
 }
 
-std::optional<Sketch> Ranking::first_sketch(const Line& line, const JobIndex::Heads& heads) const {
+std::optional<RoughRank> Ranking::first_rough_rank(const Line& line,
+                                                   const JobIndex::Heads& heads) const {
   const Guarantees::Rooms& rooms = first_rooms_of(line.member.account);
   if (rooms.levels.empty() && !sums_ && !view_.order().smallest_first) return std::nullopt;
   const LineBounds& bounds = bounds_of(heads);
-  Sketch first{-rooms.most_depth(bounds), heads.begin()->first.negated_priority};
+  RoughRank first{-rooms.most_depth(bounds), heads.begin()->first.negated_priority};
   if (sums_) {
     Head best = view_.order().weights.favor_small ? bounds.least : bounds.most;
     best.eligible_ms = bounds.least.eligible_ms;
@@ -157,8 +158,8 @@ std::optional<Sketch> Ranking::first_sketch(const Line& line, const JobIndex::He
   return first;
 }
 
-std::vector<Sketch> Ranking::sketch(const Line& line, const JobIndex::Heads& heads) const {
-  std::vector<Sketch> all;
+std::vector<RoughRank> Ranking::rough_ranks(const Line& line, const JobIndex::Heads& heads) const {
+  std::vector<RoughRank> all;
   all.reserve(heads.size());
   for (const auto& [position, head] : heads) {
     all.push_back({0, position.negated_priority, 0, position.arrival, head});
@@ -169,17 +170,17 @@ std::vector<Sketch> Ranking::sketch(const Line& line, const JobIndex::Heads& hea
   return all;
 }
 
-void Ranking::sketch_again(const Line& line, std::vector<Sketch>* sketches) const {
-  for (Sketch& one : *sketches) one.negated_priority = one.head.cls->key->negated_priority;
-  complete(line, guarantees_.rooms_of(line.member.account), sketches);
+void Ranking::update_rough_ranks(const Line& line, std::vector<RoughRank>* ranks) const {
+  for (RoughRank& one : *ranks) one.negated_priority = one.head.cls->key->negated_priority;
+  complete(line, guarantees_.rooms_of(line.member.account), ranks);
 }
 
-// Each sketch comes with its job's own priority.
+// Each rough rank comes with its job's own priority.
 void Ranking::complete(const Line& line, const Guarantees::Rooms& rooms,
-                       std::vector<Sketch>* sketches) const {
+                       std::vector<RoughRank>* ranks) const {
   const Factors of_line = sums_ ? sums_->line_factors(line) : Factors();
   const int64_t ceiling = sums_ ? sums_->ceiling_of(line) : 0;
-  for (Sketch& one : *sketches) {
+  for (RoughRank& one : *ranks) {
     one.negated_depth = -rooms.most_depth(one.head);
     if (sums_) {
       const int64_t sum = sums_->sum(of_line, one.head) - one.negated_priority;
@@ -195,11 +196,11 @@ std::pair<double, int64_t> Ranking::weighting_of(const Line& line) const {
   return {sums_->line_factors(line).fair_share, sums_->ceiling_of(line)};
 }
 
-Standing Ranking::bound_of(const Line& line, const Sketch& sketch) const {
+Standing Ranking::bound_of(const Line& line, const RoughRank& rank) const {
   Standing bound = line_standing(line);
-  bound.negated_depth = sketch.negated_depth;
-  bound.negated_priority = sketch.negated_priority;
-  bound.size = sketch.size;
+  bound.negated_depth = rank.negated_depth;
+  bound.negated_priority = rank.negated_priority;
+  bound.size = rank.size;
   return bound;
 }
 
@@ -239,8 +240,8 @@ bool Ranking::could_run(const ClassKey& key) const {
   return false;
 }
 
-Ranking::Keeper Ranking::find_keeper(const Guarantee& guarantee, JobId except) const {
-  Keeper keeper;
+Ranking::Blocker Ranking::find_blocker(const Guarantee& guarantee, JobId except) const {
+  Blocker blocker;
   each_overdue(guarantee.account, [&](const Position& position, const Head& head) {
     const ClassKey& key = *head.cls->key;
     if (head.id == except || guarantees_.is_claimed(head.id) ||
@@ -248,32 +249,32 @@ Ranking::Keeper Ranking::find_keeper(const Guarantee& guarantee, JobId except) c
       return;
     }
     Place place(plain_standing(key, head.eligible_ms), position.arrival);
-    if ((keeper.key == nullptr || place < keeper.place) && could_run(key)) {
-      keeper = {&key, head.id, std::move(place)};
+    if ((blocker.key == nullptr || place < blocker.place) && could_run(key)) {
+      blocker = {&key, head.id, std::move(place)};
     }
   });
-  return keeper;
+  return blocker;
 }
 
-const Ranking::Keepers& Ranking::keepers_of(const Guarantee& guarantee) const {
-  const auto [it, is_new] = keepers_.try_emplace(guarantee);
-  Keepers& keepers = it->second;
-  if (!is_new) return keepers;
-  keepers.first = find_keeper(guarantee, 0);
-  if (keepers.first.key != nullptr && view_.find(keepers.first.id)->queue_keys) {
-    keepers.of_first = find_keeper(guarantee, keepers.first.id);
+const Ranking::Blockers& Ranking::blockers_of(const Guarantee& guarantee) const {
+  const auto [it, is_new] = blockers_.try_emplace(guarantee);
+  Blockers& blockers = it->second;
+  if (!is_new) return blockers;
+  blockers.first = find_blocker(guarantee, 0);
+  if (blockers.first.key != nullptr && view_.find(blockers.first.id)->queue_keys) {
+    blockers.of_first = find_blocker(guarantee, blockers.first.id);
   }
-  return keepers;
+  return blockers;
 }
 
 // Forgets what a decision for a job of the account, or a change of the sums, may have outdated.
-void Ranking::forget_keepers(NameId account, bool has_new_order) {
-  for (auto it = keepers_.begin(); it != keepers_.end();) {
+void Ranking::forget_blockers(NameId account, bool has_new_order) {
+  for (auto it = blockers_.begin(); it != blockers_.end();) {
     const bool exists = it->second.first.key != nullptr;
     const bool is_outdated =
         (exists && has_new_order) || guarantees_.is_within(account, it->first.account);
-    if (is_outdated && exists) rise_.new_keepers.insert(it->first.account);
-    it = is_outdated ? keepers_.erase(it) : std::next(it);
+    if (is_outdated && exists) rise_.new_blockers.insert(it->first.account);
+    it = is_outdated ? blockers_.erase(it) : std::next(it);
   }
   // Another job may be first in its class now, or have lost its claim.
   for (auto it = unclaimed_overdue_.begin(); it != unclaimed_overdue_.end();) {
@@ -315,7 +316,7 @@ double Ranking::length_ms(const ClassKey& key) const {
 
 void Ranking::note_release() {
   if (!view_.rules().has_guarantees()) return;
-  keepers_.clear();
+  blockers_.clear();
   unclaimed_overdue_.clear();
   first_rooms_ = decltype(first_rooms_)();
   unfit_.clear();
@@ -326,30 +327,31 @@ Ranking::Rise Ranking::take_rise() {
   if (!std::exchange(has_started_, false)) return std::exchange(rise_, {});
   if (const std::optional<int64_t> rise = sums_ ? sums_->find_ceilings_again() : std::nullopt) {
     rise_.priority = std::max(rise_.priority, *rise);
-    forget_keepers(0, /*has_new_order=*/true);
+    forget_blockers(0, /*has_new_order=*/true);
   }
-  // A job of another account can use up a limit that a keeper needs.
+  // A job of another account can use up a limit that a blocker needs.
   std::vector<NameId> limited;
-  const auto is_refused = [this](const Keeper& keeper) {
-    return keeper.key != nullptr && is_under_limits(view_, *keeper.key) && !could_run(*keeper.key);
+  const auto is_refused = [this](const Blocker& blocker) {
+    return blocker.key != nullptr && is_under_limits(view_, *blocker.key) &&
+           !could_run(*blocker.key);
   };
-  for (const auto& [guarantee, keepers] : keepers_) {
-    if (is_refused(keepers.first) || is_refused(keepers.of_first)) {
+  for (const auto& [guarantee, blockers] : blockers_) {
+    if (is_refused(blockers.first) || is_refused(blockers.of_first)) {
       limited.push_back(guarantee.account);
     }
   }
-  for (const NameId account : limited) forget_keepers(account, /*has_new_order=*/false);
+  for (const NameId account : limited) forget_blockers(account, /*has_new_order=*/false);
   return std::exchange(rise_, {});
 }
 
 size_t Ranking::work() const {
-  return overdue_read_ + idle_work_ / kLooksPerStanding + (sums_ ? sums_->work() : 0);
+  return overdue_read_ + idle_work_ / kWorkPerStanding + (sums_ ? sums_->work() : 0);
 }
 
 void Ranking::charge(const ClassKey& key, const std::vector<Alloc>& allocs) {
   has_started_ = true;
-  forget_keepers(key.account,
-                 view_.usage().fair_share().on() && view_.order().weights.fair_share != 0);
+  forget_blockers(key.account,
+                  view_.usage().fair_share().on() && view_.order().weights.fair_share != 0);
   if (!view_.usage().fair_share().on()) return;
   const Member who{key.user, key.account};
   const std::vector<Alloc> footprint = footprint_of(allocs, key.exclusivity(), view_.hosts());

@@ -1,4 +1,4 @@
-// The order of waiting jobs. PURE. Made anew for each walk.
+// The order of waiting jobs. PURE. Built for each walk.
 //
 // Jobs that name a reservation go first, because they can run nowhere else, and then those within a
 // guarantee. Then come the priorities of the queue, the QOS and the job, fair share, the expected
@@ -32,7 +32,7 @@ struct Standing {
   int64_t negated_priority = 0;
   FairTree::Rank rank;
   double size = 0;
-  bool is_behind_keeper = false;  // of a guarantee that would cover it; this is not compared
+  bool is_behind_blocker = false;  // of a guarantee that would cover it; this is not compared
 
   // The part that administrators and users set.
   auto level() const {
@@ -45,14 +45,14 @@ struct Standing {
 };
 
 // What orders the classes of one line, as far as their heads tell it.
-struct Sketch {
+struct RoughRank {
   int negated_depth = 0;
   int64_t negated_priority = 0;
   double size = 0;
   Arrival arrival;
   Head head;
 
-  friend bool operator<(const Sketch& a, const Sketch& b) {
+  friend bool operator<(const RoughRank& a, const RoughRank& b) {
     return std::tie(a.negated_depth, a.negated_priority, a.size, a.arrival) <
            std::tie(b.negated_depth, b.negated_priority, b.size, b.arrival);
   }
@@ -73,18 +73,18 @@ class Ranking {
                     Entitlement* entitlement) const;
   // The claim with which the job may preempt: see Guarantees::is_needed_later().
   Entitlement entitlement_to_preempt(const ClassKey& key, JobId id, int64_t eligible_ms) const;
-  // A sketch that no class of the line beats. Empty if they are in the order of their positions.
-  std::optional<Sketch> first_sketch(const Line& line, const JobIndex::Heads& heads) const;
+  // A rank that no class of the line beats. Empty if they are in the order of their positions.
+  std::optional<RoughRank> first_rough_rank(const Line& line, const JobIndex::Heads& heads) const;
   // Cached until a class of the line, a host or a rule changes.
   const LineBounds& bounds_of(const JobIndex::Heads& heads) const;
   // The classes of the line, in no order.
-  std::vector<Sketch> sketch(const Line& line, const JobIndex::Heads& heads) const;
-  // Brings sketches of the line up to date.
-  void sketch_again(const Line& line, std::vector<Sketch>* sketches) const;
+  std::vector<RoughRank> rough_ranks(const Line& line, const JobIndex::Heads& heads) const;
+  // Brings rough ranks of the line up to date.
+  void update_rough_ranks(const Line& line, std::vector<RoughRank>* ranks) const;
   // The line's factor of fair share and its ceiling. Its sums change only with them.
   std::pair<double, int64_t> weighting_of(const Line& line) const;
-  // A standing that the sketched class does not beat.
-  Standing bound_of(const Line& line, const Sketch& sketch) const;
+  // A standing that a class with that rough rank does not beat.
+  Standing bound_of(const Line& line, const RoughRank& rank) const;
   // False once the job has waited for as long as the backlog takes.
   bool is_ranked_by_size(int64_t eligible_ms) const;
   // Only with priority weights.
@@ -94,15 +94,15 @@ class Ranking {
   // A job starts, which counts at once against its user.
   void charge(const ClassKey& key, const std::vector<Alloc>& allocs);
   // Room is made for a job of this account.
-  void note_claim(NameId account) { forget_keepers(account, /*has_new_order=*/false); }
+  void note_claim(NameId account) { forget_blockers(account, /*has_new_order=*/false); }
   // Guarantees may have gained room.
   void note_release();
 
   // How far standings have risen by those three. They can fall by any amount.
   struct Rise {
-    int64_t priority = 0;          // of any job, at most
-    std::set<NameId> new_keepers;  // jobs behind the keepers of these accounts may have a claim now
-    bool has_new_room = false;     // any job may have one
+    int64_t priority = 0;           // of any job, at most
+    std::set<NameId> new_blockers;  // accounts; the jobs behind their blockers may have a claim now
+    bool has_new_room = false;      // any job may have one
   };
   // Since the last call. The view must know the starts by now.
   Rise take_rise();
@@ -121,26 +121,26 @@ class Ranking {
  private:
   using Place = std::pair<Standing, Arrival>;
   // The first overdue job that waits for a guarantee to have room. Later jobs have no claim on it.
-  struct Keeper {
+  struct Blocker {
     const ClassKey* key = nullptr;  // null: there is none
     JobId id = 0;
     Place place;
   };
-  struct Keepers {
-    Keeper first;
-    Keeper of_first;  // for that job in its other queues, where it is not behind itself
+  struct Blockers {
+    Blocker first;
+    Blocker of_first;  // for that job in its other queues, where it is not behind itself
   };
 
   double size_of(const ClassKey& key) const;
   const Guarantees::Rooms& first_rooms_of(NameId account) const;
   void complete(const Line& line, const Guarantees::Rooms& rooms,
-                std::vector<Sketch>* sketches) const;
+                std::vector<RoughRank>* ranks) const;
   Standing line_standing(const Line& line) const;
   Standing plain_standing(const ClassKey& key, int64_t eligible_ms) const;
-  void forget_keepers(NameId account, bool has_new_order);
+  void forget_blockers(NameId account, bool has_new_order);
   bool could_run(const ClassKey& key) const;
-  Keeper find_keeper(const Guarantee& guarantee, JobId except) const;
-  const Keepers& keepers_of(const Guarantee& guarantee) const;
+  Blocker find_blocker(const Guarantee& guarantee, JobId except) const;
+  const Blockers& blockers_of(const Guarantee& guarantee) const;
   bool is_kept_from(const Guarantee& guarantee, const Standing& plain, Arrival arrival) const;
   template <typename Each>
   void each_overdue(NameId account, const Each& each) const;
@@ -154,7 +154,7 @@ class Ranking {
   std::optional<WeightedSums> sums_;
   mutable LookupMap<Member, FairTree::Rank, MemberHash> ranks_;
   mutable LookupMap<NameId, Guarantees::Rooms> first_rooms_;  // at least their room
-  mutable std::map<Guarantee, Keepers> keepers_;
+  mutable std::map<Guarantee, Blockers> blockers_;
   mutable std::map<NameId, std::vector<Line>> lines_by_account_;
   struct Unclaimed {
     Place taken_until;

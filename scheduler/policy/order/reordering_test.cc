@@ -120,9 +120,9 @@ INSTANTIATE_TEST_SUITE_P(Orders, CrowdedSiteTest,
                                          Features{"Everything", 1000, true, true, true}),
                          [](const auto& test) { return test.param.name; });
 
-using KeeperTest = Scenario;
+using BlockerTest = Scenario;
 
-TEST_F(KeeperTest, AnOverdueJobKeepsAGuaranteeBehindABacklogThatFitsNoHost) {
+TEST_F(BlockerTest, AnOverdueJobKeepsAGuaranteeBehindABacklogThatFitsNoHost) {
   OrderSettings order;
   order.overdue_after_s = 1;
   s.view.set_order(order);

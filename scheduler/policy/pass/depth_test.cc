@@ -1,4 +1,4 @@
-// How deep a pass looks, and what its steps may change.
+// The depth of a pass, and what its steps may change.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

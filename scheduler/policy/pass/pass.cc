@@ -180,7 +180,7 @@ class Pass::Turns {
       FreeRoom::Found found = free_room_.find(job, now);
       if (!found.fit.refusal) return takes_room(cls, job, where, found);
       refusal = std::move(found.fit.refusal);
-      if (wants_refusals()) refusal = schedule_.with_true_keeper(job, now, refusal);
+      if (wants_refusals()) refusal = schedule_.with_true_blocker(job, now, refusal);
     }
 
     if (claim != nullptr) {
@@ -254,12 +254,8 @@ class Pass::Turns {
   // What a job counts can depend on its hosts, so a limit may hold it after check_limits().
   bool is_covered_nowhere(const Candidate& job, const Where& where) {
     const ClassKey& key = *job.key;
-    if (!is_near_front() || !where.is_filtered() || !may_exceed_limits_on_hosts(view_, key)) {
-      return false;
-    }
-    IdleCluster idle;
-    idle.has_reservations = false;
-    return fit_on(idle, view_, key, where, &schedule_.work()).hosts.hosts.empty() &&
+    return is_near_front() && where.is_filtered() && may_exceed_limits_on_hosts(view_, key) &&
+           hosts_if_idle(view_, key, where, &schedule_.work()).hosts.empty() &&
            limit_if_idle(view_, key, view_.where(key)).passes_with_time();
   }
 

@@ -12,8 +12,8 @@ namespace xce::sched {
 struct PassOptions {
   Backfill backfill = Backfill::kShortest;
 
-  // How deep a pass looks: it ends once this many classes have had to wait. That is twice the
-  // default limit on one user's jobs. Classes that cost more than kWorkPerClass count as several.
+  // A pass ends once this many classes have had to wait. That is twice the default limit on one
+  // user's jobs. Classes that cost more than kWorkPerClass count as several.
   size_t depth = 20'000;
 
   size_t max_candidates = 1000;   // classes of which the shortest backfills first

@@ -13,11 +13,9 @@ constexpr int64_t kConfirmEvictionMs = 40'000;
 
 std::set<JobId> jobs_on(const Selection& hosts) {
   std::set<JobId> ids;
-  const auto add = [&ids](const HostSlot* host) {
+  for (const HostSlot* const host : hosts.all_hosts()) {
     for (const auto& [id, hold] : host->holds) ids.insert(id);
-  };
-  for (const Share& share : hosts.hosts) add(share.host);
-  std::for_each(hosts.vacated.begin(), hosts.vacated.end(), add);
+  }
   return ids;
 }
 

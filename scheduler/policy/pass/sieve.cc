@@ -7,7 +7,7 @@
 namespace xce::sched {
 namespace {
 
-// A turn costs about as much as a look at this number of hosts, which promises need.
+// A turn costs about as much as examining this number of hosts, which promises need.
 constexpr size_t kHostsPerTurn = 32;
 
 bool any_covers(const std::vector<HostSize>& sizes, const HostSize& need) {

@@ -17,7 +17,7 @@ class SlotSearch {
     Timeline::Slot found = asks_.shape() != nullptr ? first_planned() : first_equal();
     if (asks_.shape() == nullptr && is_taken_by_then(found)) found = first_planned();
     if (found.starts_ms == kNever &&
-        !has_gap(needs_on({found.hosts, 0, found.vacated}, asks_), future_.now_ms, duration_ms_)) {
+        !has_gap(needs_on(found, asks_), future_.now_ms, duration_ms_)) {
       return {};
     }
     if (found.hosts.empty() || asks_.licenses() == nullptr) return found;
@@ -56,8 +56,7 @@ class SlotSearch {
     const auto not_before = [&](int64_t time_ms) {
       Selection first = select_hosts(asks_, where_, each_host(future_.pool, time_ms, offer));
       const int64_t start_ms = first.hosts.empty() ? kNever : later(future_.now_ms, first.cost);
-      return Timeline::Slot{std::max(start_ms, time_ms), std::move(first.hosts),
-                            std::move(first.vacated)};
+      return Timeline::Slot{std::move(first), std::max(start_ms, time_ms)};
     };
     Timeline::Slot slot = not_before(future_.now_ms);
     const int64_t relaxed_ms = asks_.racks.max_racks_until_ms;
@@ -69,24 +68,22 @@ class SlotSearch {
   // A host that is free early may be reserved or claimed by the time the last one is free.
   bool is_taken_by_then(const Timeline::Slot& slot) const {
     if (slot.starts_ms == kNever) return false;
-    const auto is_taken = [&](const HostSlot* host, const Need& need) {
+    const auto is_taken = [&](const HostNeed& each) {
+      const auto& [host, need] = each;
       const auto claimed = future_.claimed.find(host);
       if (claimed != future_.claimed.end()) {
         return claimed->second.earliest(need, slot.starts_ms, duration_ms_) != slot.starts_ms;
       }
       return host->excludes(need, slot.starts_ms, later(slot.starts_ms, duration_ms_)) != nullptr;
     };
-    return std::any_of(slot.hosts.begin(), slot.hosts.end(),
-                       [&](const Share& share) { return is_taken(share.host, asks_.of(share)); }) ||
-           std::any_of(slot.vacated.begin(), slot.vacated.end(),
-                       [&](const HostSlot* host) { return is_taken(host, asks_.vacancy()); });
+    const std::vector<HostNeed> needs = needs_on(slot, asks_);
+    return std::any_of(needs.begin(), needs.end(), is_taken);
   }
 
   Timeline::Slot first_planned() const {
     Timeline::Slot slot = plan().find_hosts(asks_, where_, duration_ms_, future_.now_ms);
     if (slot.starts_ms != kNever) return slot;
-    Selection idle = select_hosts(asks_, where_, idle_hosts(future_.pool));
-    return {kNever, std::move(idle.hosts), std::move(idle.vacated)};
+    return {select_hosts(asks_, where_, idle_hosts(future_.pool)), kNever};
   }
 
   const Future& future_;

@@ -321,6 +321,12 @@ Selection select_by_gpu_choice(const Demand& asks, const Where& where, const Sup
 
 }  // namespace
 
+std::vector<const HostSlot*> Selection::all_hosts() const {
+  std::vector<const HostSlot*> all = vacated;
+  for (const Share& share : hosts) all.push_back(share.host);
+  return all;
+}
+
 Supply each_host(const HostPool& pool, int64_t time_ms,
                  std::function<Offer(const HostSlot&, const Demand&)> offer) {
   const auto offers = [&pool, offer = std::move(offer)](const Demand& asks, const Where& where,
@@ -424,11 +430,8 @@ std::vector<HostNeed> needs_on(const Selection& selection, const Demand& asks) {
 int64_t unreserved_ms(const Selection& selection, const Demand& asks, int64_t now_ms,
                       int64_t duration_ms) {
   int64_t time_ms = now_ms;
-  for (const Share& share : selection.hosts)
-    if (!share.host->kept.empty())
-      time_ms = std::max(time_ms, unreserved_ms(*share.host, asks.of(share), now_ms, duration_ms));
-  for (const HostSlot* const host : selection.vacated)
-    time_ms = std::max(time_ms, unreserved_ms(*host, asks.vacancy(), now_ms, duration_ms));
+  for (const auto& [host, need] : needs_on(selection, asks))
+    time_ms = std::max(time_ms, unreserved_ms(*host, need, now_ms, duration_ms));
   return time_ms;
 }
 

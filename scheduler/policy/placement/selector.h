@@ -35,6 +35,9 @@ Supply each_host(const HostPool& pool, int64_t time_ms,
                  std::function<Offer(const HostSlot&, const Demand&)> offer);
 
 struct Selection {
+  // Including the vacated ones. A host may come twice.
+  std::vector<const HostSlot*> all_hosts() const;
+
   std::vector<Share> hosts;  // in the order of the job's ranks; empty: the job does not fit
   int64_t cost = 0;          // of the most expensive one
   // If the job has its racks to itself: all their usable hosts, which must offer Demand::vacancy().

@@ -86,7 +86,7 @@ Timeline::Slot Timeline::find_hosts(const Demand& asks, const Where& where, int6
     if (found.hosts.empty() ||
         (where.allowance() != nullptr && !where.allowance()->covers(found.hosts)))
       return Slot();
-    return Slot{time_ms, std::move(found.hosts), std::move(found.vacated)};
+    return Slot{std::move(found), time_ms};
   };
   if (from_ms != now_ms_) {  // a search that continues often has room at once
     if (Slot slot = hosts_at(from_ms); slot.starts_ms != kNever) return slot;
@@ -117,16 +117,14 @@ Timeline::Slot Timeline::earliest_equal(const Demand& asks, const Where& where, 
     if (first.hosts.empty()) return {};
     from_ms += first.cost;
     if (first.cost == 0 || (asks.nodes == 1 && first.vacated.empty()))
-      return {from_ms, std::move(first.hosts), std::move(first.vacated)};
+      return {std::move(first), from_ms};
   }
 }
 
 void Timeline::reserve(const Slot& slot, const Demand& asks, int64_t duration_ms) {
   const int64_t until_ms = later(slot.starts_ms, held_ms(asks.need, duration_ms));
-  for (const Share& share : slot.hosts)
-    profile_of(*share.host).reserve(asks.of(share), slot.starts_ms, until_ms);
-  for (const HostSlot* host : slot.vacated)
-    profile_of(*host).reserve(asks.vacancy(), slot.starts_ms, until_ms);
+  for (const auto& [host, need] : needs_on(slot, asks))
+    profile_of(*host).reserve(need, slot.starts_ms, until_ms);
   if (asks.licenses() != nullptr) licenses_.reserve(*asks.licenses(), slot.starts_ms, until_ms);
 }
 
@@ -156,17 +154,12 @@ Timeline::Slot Timeline::hosts_to_drain(const Demand& asks, const Where& where,
   for (const auto& [host, need] : needs) {
     from_ms = std::max(from_ms, soonest_on(*host, need, now_ms_));
   }
-  return {from_ms, found.hosts, found.vacated};
+  return {found, from_ms};
 }
 
 void Timeline::drain(const Slot& slot, const Demand& asks) {
-  const Need everything = asks.vacancy();
-  for (const Share& share : slot.hosts) {
-    profile_of(*share.host).reserve(everything, slot.starts_ms, kNever);
-  }
-  for (const HostSlot* host : slot.vacated) {
-    profile_of(*host).reserve(everything, slot.starts_ms, kNever);
-  }
+  for (const HostSlot* const host : slot.all_hosts())
+    profile_of(*host).reserve(asks.vacancy(), slot.starts_ms, kNever);
 }
 
 }  // namespace xce::sched

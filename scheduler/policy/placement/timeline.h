@@ -26,10 +26,8 @@ class Timeline {
   // Of the hosts that `among` allows. The pool must outlive it.
   explicit Timeline(const Future& future, const Where& among = {});
 
-  struct Slot {
+  struct Slot : Selection {
     int64_t starts_ms = kNever;  // kNever: no time is known at which it could start
-    std::vector<Share> hosts;    // best fit first; empty when kNever
-    std::vector<const HostSlot*> vacated = {};  // see Selection
   };
   // The first time, not before from_ms, at which there is room for duration_ms (kNever: no limit),
   // and those hosts.

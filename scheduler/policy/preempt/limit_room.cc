@@ -55,12 +55,12 @@ std::optional<Proposal> LimitRoomMaker::search(const Candidate& job) {
   RoomMaker room_maker(view_, rights_, guarantees_, &schedule_, view_.now_ms());
   bool held_back = false;
   std::optional<Proposal> way = room_maker.propose(job, schedule_.where_of(job), &held_back);
-  schedule_.work() += view_.hosts().hosts().size() + kLooksOfLimits * room_maker.offers();
+  schedule_.work() += view_.hosts().hosts().size() + kWorkOfLimits * room_maker.offers();
   return way && way->time_ms <= view_.now_ms() ? way : std::nullopt;
 }
 
 std::optional<Proposal> LimitRoomMaker::check(const Candidate& job, Proposal way) {
-  schedule_.work() += kLooksOfLimits * way.hosts.hosts.size();
+  schedule_.work() += kWorkOfLimits * way.hosts.hosts.size();
   if (schedule_.check_limits(job)) return std::nullopt;
   return RoomMaker(view_, rights_, guarantees_, &schedule_, view_.now_ms())
       .confirm(job, schedule_.where_of(job), std::move(way));
@@ -87,7 +87,7 @@ std::optional<Proposal> LimitRoomMaker::cheapest_way(const Candidate& job, const
   Absence absent(&view_, &schedule_.limit_use());
   add_leaving(sharers, &absent);
   const Jobs candidates = remove_candidates(job, sharers, &absent);
-  schedule_.work() += kLooksOfLimits * candidates.size();
+  schedule_.work() += kWorkOfLimits * candidates.size();
   std::optional<Proposal> way = absent.empty() ? std::nullopt : search(job);
   if (!way) return std::nullopt;
   size_t enough = candidates.size();
@@ -122,17 +122,12 @@ std::optional<Proposal> LimitRoomMaker::propose(const Candidate& job) {
   // The promises of earlier jobs must not count on jobs that only seem to leave.
   schedule_.promises().settle();
   std::optional<Proposal> way = cheapest_way(job, sharers);
-  if (way && !guarantees_.protected_among(way->victims, *job.key, /*is_part=*/false).empty()) {
+  if (!way || !guarantees_.protected_among(way->victims, *job.key, /*is_part=*/false).empty()) {
     return std::nullopt;
   }
   // The search took the victims for jobs that leave anyway.
-  const auto gains_gpus = [&](const HostSlot* host) {
-    return rights_.gains_gpus_by_guarantee(job, *host, view_.now_ms());
-  };
-  if (way && (std::any_of(way->hosts.vacated.begin(), way->hosts.vacated.end(), gains_gpus) ||
-              std::any_of(way->hosts.hosts.begin(), way->hosts.hosts.end(),
-                          [&](const Share& share) { return gains_gpus(share.host); }))) {
-    return std::nullopt;
+  for (const HostSlot* const host : way->hosts.all_hosts()) {
+    if (rights_.gains_gpus_by_guarantee(job, *host, view_.now_ms())) return std::nullopt;
   }
   return way;
 }

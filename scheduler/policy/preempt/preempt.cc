@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "scheduler/policy/claims/freed_cards.h"
 #include "scheduler/policy/placement/cards_per_host.h"
 #include "scheduler/policy/preempt/victim_search.h"
 
@@ -44,32 +43,32 @@ int64_t vacated_ms(const SiteRules& rules, const Proposal& way) {
   for (const JobRecord* const victim : way.victims) {
     time_ms = std::max(time_ms, way.time_ms + time_to_leave_ms(rules, victim->key));
   }
-  const auto add_leaving = [&](const HostSlot* host) {
+  for (const HostSlot* const host : way.hosts.all_hosts()) {
     for (const auto& [id, hold] : host->holds)
       if (hold.job != nullptr && !hold.job->in_epilog && is_leaving(*hold.job))
         time_ms = std::max(time_ms, hold.ends_ms);
-  };
-  for (const Share& share : way.hosts.hosts) add_leaving(share.host);
-  std::for_each(way.hosts.vacated.begin(), way.hosts.vacated.end(), add_leaving);
+  }
   return time_ms;
+}
+
+FreedRoom RoomMaker::freed_by(const Candidate& job, const Proposal& way) const {
+  return {schedule_.claims(), job.id, way.time_ms, later(way.start_ms, view_.duration_ms(*job.key)),
+          way.victims};
 }
 
 bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& way,
                       Purpose purpose) {
-  const int64_t until_ms = later(way.start_ms, view_.duration_ms(*job.key));
+  const FreedRoom freed = freed_by(job, way);
   const auto select = [&](const Where& allowed, const RoomPermits& permits) {
     const auto has_room = [&](const HostSlot& host, const Need& need) {
-      Room room(host, schedule_.claims(), job.id, way.time_ms, until_ms);
-      for (const JobRecord* const victim : way.victims) room.remove(victim->id);
-      return room.fits(need) && permits(host, need, way.victims);
+      return freed.on(host).fits(need) && permits(host, need, way.victims);
     };
     return is_permitted(*job.key, way.hosts, allowed, has_room) ? way.hosts : Selection();
   };
   const Source source{select, way.time_ms, way.start_ms, Source::kNone,
                       purpose == Purpose::kPromise};
   return !schedule_.fit(job, where, source).refusal &&
-         are_freed_cards_covered(view_, *job.key, way.hosts.hosts,
-                                 {schedule_.claims(), job.id, way.time_ms, until_ms, way.victims},
+         are_freed_cards_covered(view_, *job.key, way.hosts.hosts, freed,
                                  schedule_.limit_use().beside(job, way.time_ms));
 }
 
@@ -92,9 +91,7 @@ std::optional<Proposal> RoomMaker::with_cards(const Candidate& job, const Where&
                                               Proposal way) {
   // The cards may not have been chosen yet, or may no longer do.
   const ClassKey& key = *job.key;
-  const int64_t until_ms = later(way.start_ms, view_.duration_ms(key));
-  choose_freed_cards(view_, key, {schedule_.claims(), job.id, way.time_ms, until_ms, way.victims},
-                     &way.hosts.hosts);
+  choose_freed_cards(view_, key, freed_by(job, way), &way.hosts.hosts);
   if (holds(job, where, way)) return way;
   for (const GpuChoice* const choice : where.gpu_choices(key)) {
     bool suits = true;
@@ -113,7 +110,7 @@ Selection RoomMaker::with_cards_per_host(const Candidate& job, const Where& wher
                                          const Proposal& way) const {
   const ClassKey& key = *job.key;
   if (where.allowance() == nullptr || !where.has_gpu_choices(key)) return {};
-  const int64_t until_ms = later(way.start_ms, view_.duration_ms(key));
+  const FreedRoom freed = freed_by(job, way);
   std::map<const HostSlot*, uint32_t> tasks_on;
   for (const HostSlot* const host : way.hosts.vacated) tasks_on[host] = 0;
   for (const Share& share : way.hosts.hosts) tasks_on[share.host] = share.tasks;
@@ -121,9 +118,7 @@ Selection RoomMaker::with_cards_per_host(const Candidate& job, const Where& wher
     const auto own = tasks_on.find(&host);
     if (own == tasks_on.end()) return {};
     const uint32_t tasks = asks.shape() != nullptr ? own->second : asks.need.tasks;
-    Room room(host, schedule_.claims(), job.id, way.time_ms, until_ms);
-    for (const JobRecord* const victim : way.victims) room.remove(victim->id);
-    return tasks != 0 && room.fits(asks.of(tasks)) ? Offer{&host, tasks} : Offer();
+    return tasks != 0 && freed.on(host).fits(asks.of(tasks)) ? Offer{&host, tasks} : Offer();
   };
   return select_cards_per_host(key, where.with_allowance(nullptr),
                                each_host(view_.hosts(), way.time_ms, offer), *where.allowance());

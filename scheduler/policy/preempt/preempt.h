@@ -13,6 +13,7 @@
 
 #include "scheduler/policy/claims/schedule.h"
 #include "scheduler/policy/preempt/rights.h"
+#include "scheduler/policy/claims/freed_cards.h"
 
 namespace xce::sched {
 
@@ -52,6 +53,7 @@ class RoomMaker {
   // A promise also counts on the licenses that are released, and the reservations that end, by then.
   enum class Purpose : uint8_t { kPreemption, kPromise };
 
+  FreedRoom freed_by(const Candidate& job, const Proposal& way) const;
   // Whether the schedule lets the job start in this way.
   bool holds(const Candidate& job, const Where& where, const Proposal& way,
              Purpose purpose = Purpose::kPreemption);

@@ -131,13 +131,7 @@ int64_t VictimSearch::cost_of(const HostSlot& host, const Victims& victims, uint
   constexpr int64_t kScatters = int64_t{1} << 50, kHarm = 2 * kScatters, kQueue = 4 * kHarm;
   constexpr int64_t kMostRank = 1000;
   if (victims.jobs.empty()) return 0;
-  int32_t priority = INT32_MIN;
-  int64_t harm = 0;
-  for (const JobRecord* const job : victims.jobs) {
-    const Loss loss = loss_of(*job);
-    priority = std::max(priority, loss.queue_priority);
-    harm = std::max(harm, loss.harm);
-  }
+  const auto [priority, harm] = highest_level(victims);
   const auto [rank, is_new] = queue_ranks_.try_emplace(priority);
   if (is_new) {
     for (const auto& [id, record] : context_.view.queues())
@@ -228,10 +222,9 @@ std::optional<Victims> VictimSearch::on_selection(Selection hosts, const RoomPer
                                                   const Spared& spared) {
   const ClassKey& key = *job_.key;
   Victims found{std::move(hosts)};
+  const FreedRoom freed{context_.claims, job_.id, time_ms_, until_ms_, found.jobs};
   const auto make_room = [&](const HostSlot& host, const Need& need) {
-    Room room(host, context_.claims, job_.id, time_ms_, until_ms_);
-    for (const JobRecord* const job : found.jobs) room.remove(job->id);
-    const std::optional<Victims> more = on_host(room, need, spared);
+    const std::optional<Victims> more = on_host(freed.on(host), need, spared);
     if (more) found.jobs.insert(found.jobs.end(), more->jobs.begin(), more->jobs.end());
     // Fewer tasks than were offered may have other victims.
     return more && (key.shape() == nullptr || permits(host, need, found.jobs));
@@ -242,9 +235,7 @@ std::optional<Victims> VictimSearch::on_selection(Selection hosts, const RoomPer
     if (!make_room(*share.host, key.of(share))) return std::nullopt;
   std::sort(found.jobs.begin(), found.jobs.end(),
             [](const JobRecord* a, const JobRecord* b) { return a->id < b->id; });
-  choose_freed_cards(context_.view, key,
-                     {context_.claims, job_.id, time_ms_, until_ms_, found.jobs},
-                     &found.hosts.hosts);
+  choose_freed_cards(context_.view, key, freed, &found.hosts.hosts);
   return found;
 }
 
@@ -361,9 +352,7 @@ std::optional<Victims> VictimSearch::run(const Where& where, const RoomPermits& 
   };
   // For equal shares, a host without victims is the cheapest anyway.
   if (!job_.key->has_equal_shares()) {
-    Spared all;
-    all.all = true;
-    if (std::optional<Victims> found = attempt(all)) return found;
+    if (std::optional<Victims> found = with_only(where, permits, {})) return found;
   }
   std::optional<Victims> found = without_protected({}, /*of_one_host=*/false, attempt);
   if (!found) return found;
