@@ -55,6 +55,7 @@ std::string encode_manifest(const Manifest& manifest) {
 }
 
 absl::StatusOr<Manifest> decode_manifest(std::string_view bytes) {
+  if (bytes.empty()) return Manifest();  // Fields cannot split a view without data
   const auto count = static_cast<size_t>(std::count(bytes.begin(), bytes.end(), '\0'));
   if (count % kFieldsPerEntry != 0 || count > kFieldsPerEntry * kMaxSnapshotFiles)
     return absl::InvalidArgumentError("the list of files is invalid");

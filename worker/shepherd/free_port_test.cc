@@ -13,7 +13,7 @@ namespace {
 
 class FreePortTest : public ::testing::Test {
  protected:
-  static UniqueFd socket_at(int port, decltype(&bind) action) {
+  static UniqueFd socket_at(int port, int (*action)(int, const sockaddr*, socklen_t)) {
     UniqueFd fd(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     const sockaddr_in address{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
     EXPECT_EQ(action(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
