@@ -1,4 +1,5 @@
 // xce submit and xce run: a script or a command becomes a job.
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -288,23 +289,31 @@ absl::StatusOr<int> follow(Session& session, const SubmitCommand& command, bool 
   return code;
 }
 
-// Whether standard input, a file or a pipe, is passed to the command. The command then runs as one
-// task, as with srun. Scripts, and options that only a batch job has, rule that out.
-bool passes_input(const Context& context, const SubmitCommand& command) {
+// Whether standard input is a file or a pipe, and so may be meant for the command.
+bool has_redirected_input(const SubmitCommand& command) {
   struct stat input {};
-  if (command.options.has("--input") || fstat(0, &input) != 0 || S_ISCHR(input.st_mode) ||
-      (S_ISREG(input.st_mode) && input.st_size == 0))
-    return false;
-  std::string obstacle = !context.tail.after_dashes                    ? "a script"
-                         : command.all_hosts || !command.hosts.empty() ? "--host or --all-hosts"
-                                                                       : "";
+  return !command.options.has("--input") && fstat(0, &input) == 0 && !S_ISCHR(input.st_mode) &&
+         !(S_ISREG(input.st_mode) && input.st_size == 0);
+}
+
+// A command that gets input runs as one task, as with srun. Returns what rules that out: a script,
+// or an option that only a batch job has. Empty if nothing does.
+std::string obstacle_to_input(const Context& context, const SubmitCommand& command) {
   for (const char* option :
-       {"--requeue", "--submit-key", "--output", "--error", "--warn", "--calendar"})
-    if (command.options.has(option)) obstacle = option;
-  if (!obstacle.empty() && !command.quiet)
-    complain(absl::StrCat("standard input is not forwarded when you use ", obstacle,
-                          "; use --input FILE instead"));
-  return obstacle.empty();
+       {"--requeue", "--retries", "--retry-on", "--retry-memory", "--expedite",
+        "--progress-timeout", "--submit-key", "--output", "--error", "--warn", "--calendar"})
+    if (command.options.has(option)) return option;
+  if (!context.tail.after_dashes) return "a script";
+  return command.all_hosts || !command.hosts.empty() ? "--host or --all-hosts" : "";
+}
+
+// An empty pipe is no mistake, because many programs pass on one that they never write to.
+absl::Status check_no_input_is_lost(const std::string& obstacle) {
+  int bytes = 0;
+  if (obstacle.empty() || ioctl(0, FIONREAD, &bytes) != 0 || bytes <= 0) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("standard input does not reach a job with ", obstacle,
+                   "; use --input FILE, or add < /dev/null if the job needs no input"));
 }
 
 // Whether `word` is a program on PATH, and not a file in the current directory.
@@ -333,9 +342,12 @@ absl::StatusOr<int> run_run(Context context, const SubmitCommand& command) {
   RETURN_IF_ERROR(check_run(command));
   if (!context.tail.words.empty() && names_command(context.tail.words[0]))
     context.tail.after_dashes = true;
+  const bool has_input = has_redirected_input(command);
+  const std::string obstacle = has_input ? obstacle_to_input(context, command) : "";
   if (command.has_tasks() || runs_tasks_of_parts(context, command) ||
-      passes_input(context, command))
+      (has_input && obstacle.empty()))
     return run_with_tasks(context, command);
+  RETURN_IF_ERROR(check_no_input_is_lost(obstacle));
   Submission job;
   RETURN_IF_ERROR(prepare(context, command.options, &job, command.job.has_value()));
   ASSIGN_OR_RETURN(const auto spec, job.spec());
@@ -347,7 +359,9 @@ absl::StatusOr<int> run_run(Context context, const SubmitCommand& command) {
   }
   ASSIGN_OR_RETURN(const auto submitted, submit(*session, command, &job));
   remember_interrupt();
-  return follow(*session, command, !spec.stderr_path.empty(), submitted);
+  ASSIGN_OR_RETURN(const int code, follow(*session, command, !spec.stderr_path.empty(), submitted));
+  RETURN_IF_ERROR(check_no_input_is_lost(obstacle));  // a slow writer's input has come since
+  return code;
 }
 
 }  // namespace

@@ -44,8 +44,8 @@ absl::StatusOr<std::unique_ptr<Allocation>> allocate(Session& session, Submissio
   const Recovery& recovery = spec.recovery;
   if (spec.requeue || recovery.expedite || recovery.retries != 0 ||
       recovery.progress_timeout_s != 0) {
-    complain(
-        "warning: a job with connected tasks or forwarded input never restarts; use 'xce submit'");
+    return absl::InvalidArgumentError(
+        "a job with connected tasks cannot restart; use 'xce submit'");
   }
   RETURN_IF_ERROR(upload_for_new_job(session, command.upload, command.quiet, &spec));
   return Allocation::get(session, std::move(spec), [quiet = command.quiet](const Job& waiting) {

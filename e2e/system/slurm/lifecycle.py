@@ -174,9 +174,15 @@ def step_that_is_stopped_in_two_ways_gets_sigterm_once(folder: pathlib.Path) -> 
 
 
 @case
-def connected_job_warns_that_it_never_restarts(folder: pathlib.Path) -> None:
-    checks.expect_match(folder, "echo | xce run --retries 1 -- true 2>&1", "never restarts", 121)
-    checks.expect_match(folder, "xce run --tasks 2 --requeue -- true 2>&1", "never restarts")
+def run_refuses_what_it_would_drop(folder: pathlib.Path) -> None:
+    checks.expect_match(folder, "xce run --tasks 2 --requeue -- true 2>&1", "cannot restart", 122)
+    lost = "standard input does not reach a job with --"
+    checks.expect_match(folder, "xce run --retries 1 -- cat </etc/passwd 2>&1", lost, 122)
+    checks.expect_match(folder, ": | xce run --retries 1 -- echo ran", "^ran$")
+    # The input comes only while the job runs.
+    wait = "until [ -e {} ]; do sleep 0.1; done".format
+    writer, job = f"({wait('runs')}; echo late; touch sent)", f"touch runs; {wait('sent')}"
+    checks.expect_match(folder, f"{writer} | xce run -o out -- sh -c '{job}' 2>&1", lost, 122)
 
 
 @case
