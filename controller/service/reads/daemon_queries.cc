@@ -30,6 +30,11 @@ std::string daemon_name(Role role, const std::string& name) {
   return absl::StrCat(name_of(role), " ", name);
 }
 
+bool lacks_groups_for_queues(const Request& request, const state::State& state) {
+  const auto has_groups = [](const auto& named) { return !named.second.allowed_groups.empty(); };
+  return !request.groups_known && absl::c_any_of(state.queues(), has_groups);
+}
+
 }  // namespace
 
 void DaemonQueries::ask_worker(const Request& request, const Job& job) {
@@ -116,8 +121,7 @@ const Host* DaemonQueries::host_for_stream(const Request& request, const state::
     return node_->serving() && hub_->worker_of(host.attrs.name) != 0 && is_new(host);
   };
   const bool runs = job != nullptr && has_hosts(job->state);
-  const auto has_groups = [](const auto& named) { return !named.second.allowed_groups.empty(); };
-  if (!runs && !request.groups_known && absl::c_any_of(state.queues(), has_groups)) {
+  if (!runs && lacks_groups_for_queues(request, state)) {
     replies_->post(LookUpGroups{request.who->user, request});
     return nullptr;
   }
@@ -165,8 +169,11 @@ void DaemonQueries::ask_scheduler(const Request& request, const state::State& st
     replies_->fail(request, code::kNoSchedulerConnected());
     return;
   }
-  const DryRunContext context{state, *request.who, viewer, time_of_state(*time_, state),
-                              has_submit_filter_};
+  if (is_dry_run(command) && lacks_groups_for_queues(request, state))
+    return replies_->post(LookUpGroups{request.who->user, request});
+  const DryRunContext context{
+      state,         *request.who, viewer, time_of_state(*time_, state), has_submit_filter_,
+      request.groups};
   if (Result refused = admit_dry_run(context, &command); refused.status != 0) {
     Answer reply = replies_->answer_to(request);
     reply.status = refused.status;

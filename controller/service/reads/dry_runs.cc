@@ -21,12 +21,6 @@ namespace {
 
 constexpr size_t kVerbBytes = 4;  // with its space
 
-bool is_dry_run(const std::string& command) {
-  JobId id = 0;
-  return absl::StartsWith(command, "try ") ||
-         (absl::StartsWith(command, "why ") && !absl::SimpleAtoi(command.substr(kVerbBytes), &id));
-}
-
 Result dry_run_refusal(int status, CodedText why) {
   Result result;
   result.status = status;
@@ -46,10 +40,14 @@ bool may_try(const DryRunContext& context, const JobSpec& spec) {
            std::binary_search(viewer.accounts.begin(), viewer.accounts.end(), account)));
 }
 
-// A read does not look up groups, so the submitter is taken to be in those that its queues admit.
+// Only the caller's own groups are known. Another submitter is taken to be in those that are needed.
 Identity submitter_of(const DryRunContext& context, const JobSpec& spec) {
   Identity who = context.who;
-  if (!state::is_privileged(who) && who.user != spec.user) {
+  if (who.user == spec.user) {
+    who.groups = context.groups;
+    return who;
+  }
+  if (!state::is_privileged(who)) {
     who = Identity();
     who.role = Role::kUser;
     who.user = spec.user;
@@ -67,6 +65,12 @@ bool is_request_limit(const CodedText& refusal) {
 }
 
 }  // namespace
+
+bool is_dry_run(const std::string& command) {
+  JobId id = 0;
+  return absl::StartsWith(command, "try ") ||
+         (absl::StartsWith(command, "why ") && !absl::SimpleAtoi(command.substr(kVerbBytes), &id));
+}
 
 Result admit_dry_run(const DryRunContext& context, std::string* command) {
   if (!is_dry_run(*command)) return {};

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "controller/state/state.h"
 
@@ -16,7 +17,11 @@ struct DryRunContext {
   const Viewer& viewer;
   int64_t now_ms = 0;
   bool has_submit_filter = false;
+  std::vector<std::string> groups;  // of `who`
 };
+
+// Of a command for the scheduler.
+bool is_dry_run(const std::string& command);
 
 // If the command for the scheduler is a dry run, replaces its job by the admitted one. Fails with
 // E_XCE_PERM if the caller may not ask about the job, or else E_XCE_INVALID. A submit filter

@@ -31,12 +31,14 @@ class DryRuns : public ::testing::Test {
   }
   Result ask(const std::string& fields, const Viewer& viewer = {}) {
     command = R"(why {"command": ["true"], )" + fields + "}";
-    return admit_dry_run({c.state, state::alice(), viewer, c.time_ms, has_filter}, &command);
+    return admit_dry_run({c.state, state::alice(), viewer, c.time_ms, has_filter, groups},
+                         &command);
   }
 
   state::AttemptCluster c{0, own_version()};
   std::string command;
   bool has_filter = false;
+  std::vector<std::string> groups = {"staff"};
 };
 
 TEST_F(DryRuns, TheSchedulerGetsTheJobThatASubmissionCreates) {
@@ -65,6 +67,11 @@ TEST_F(DryRuns, RefusesWhatASubmissionWouldRefuse) {
     EXPECT_EQ(refused.status, E_XCE_INVALID) << fields;
     EXPECT_EQ(refused.message.code(), code);
   }
+}
+
+TEST_F(DryRuns, RefusesAQueueWhoseGroupsExcludeTheCaller) {
+  groups = {"guests"};
+  EXPECT_EQ(ask(R"("queue": "plain")").status, E_XCE_INVALID);
 }
 
 TEST_F(DryRuns, AJobThatASubmitFilterMightMakeValidIsNotRefused) {
