@@ -212,9 +212,19 @@ class Authority {
                 {"seconds", absl::StrCat(seconds)}};
   }
 
+  Json revocations(const Json& request) const {
+    Json out = Json::object();
+    if (is_confirmed_ != nullptr && !is_confirmed_()) out["unconfirmed"] = true;
+    const std::string list = read_whole_file(dir_ + "/ca.crl", kMaxAnswerBytes).value_or("");
+    if (net::pki_digest(list) != text_of(request, "revoked_digest")) out["revoked"] = list;
+    return out;
+  }
+
   Json answer(const Json& request, const stream::Socket& socket, bool for_login) {
     const net::CertIdentity& known = socket.peer();
     if (known.voucher != Role::kNone) return error_of("temporary certificates cannot be renewed");
+    if (!known.instance_key.empty() && request.contains("revoked_digest"))
+      return revocations(request);
     if (!known.instance_key.empty()) {
       const absl::StatusOr<std::string> credential = credential_for(known);
       if (!credential.ok()) return error_of(std::string(credential.status().message()));
@@ -228,16 +238,12 @@ class Authority {
     }
     const std::string key = text_of(request, "key"), name = net::to_string(identity);
     if (!net::valid_cert_name(identity.name)) return error_of("invalid host name");
-    const bool is_confirmed = is_confirmed_ == nullptr || is_confirmed_();
+    Json out = joins ? Json::object() : revocations(request);
     std::lock_guard<std::mutex> lock(mutex_);  // two hosts may say the same name
     const absl::Status allowed =
         joins ? check_join(identity, key, for_login) : check_renewal(identity, socket.peer_pem());
     if (!allowed.ok()) return error_of(std::string(allowed.message()));
-    Json out = Json::object();
     if (!joins) {
-      if (!is_confirmed) out["unconfirmed"] = true;
-      const std::string list = read_whole_file(dir_ + "/ca.crl", kMaxAnswerBytes).value_or("");
-      if (net::pki_digest(list) != text_of(request, "revoked_digest")) out["revoked"] = list;
       // Read after the list, so that it includes the list's signer.
       if (const net::Trust trust = net::pki_trust(dir_); !trust.trusted.empty()) {
         out["trusted"] = trust.trusted;

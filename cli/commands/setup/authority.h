@@ -10,6 +10,7 @@
 //   {"revoked": "PEM", "certificate": "PEM"}  or  {"error": "words"}
 // "revoked" is left out for a join, and when the host already has that list.
 // A pool's host sends {} to renew, and gets {"credential": "..."} (model/tls/host_credential.h).
+// With "revoked_digest", it gets only the list.
 // Once a replacement of the authority has begun (model/tls/replacement.h), the answer to "renew"
 // also has "trusted" and "previous". A host that has followed sends the digest of "trusted" as
 // "follows".

@@ -11,6 +11,7 @@
 #include "cli/commands/setup/authority.h"
 #include "cli/commands/setup/machine_file.h"
 #include "cli/commands/setup/settings_tables.h"
+#include "common/base/files.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
 #include "model/text/parse.h"
@@ -64,6 +65,25 @@ absl::Status check_is_free(bool has_other_ca, const net::TlsFiles& files) {
                                   net::to_string(*installed) + "; use --again to replace it");
 }
 
+// Only one controller has the list. A cluster may also have no such service, which is no error.
+absl::Status fetch_revocations(const std::string& authorities, const std::string& pki_dir) {
+  const std::string path = pki_dir + "/ca.crl";
+  const std::string known = read_whole_file(path, kMaxAnswerBytes).value_or("");
+  net::TlsFiles with_offered = worker_files_in(pki_dir);
+  with_offered.crl = path + ".offered";
+  for (const std::string& address : split_commas(authorities)) {
+    const absl::StatusOr<Signed> offer = renew(address, worker_files_in(pki_dir), "", known);
+    if (!offer.ok() || offer->revoked.empty() ||
+        !(offer->is_confirmed || net::pki_list_includes(offer->revoked, known)))
+      continue;
+    RETURN_IF_ERROR(write_new_file(with_offered.crl, offer->revoked, 0644));
+    const bool is_trusted = net::TlsContext::load(with_offered).ok();
+    unlink(with_offered.crl.c_str());
+    if (is_trusted) return write_new_file(path, offer->revoked, 0644);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 net::TlsFiles worker_files_in(const std::string& pki_dir) {
@@ -78,11 +98,15 @@ absl::Status install_host_certificate(const net::HostCredential& credential,
   ASSIGN_OR_RETURN(const std::string chain, net::certify_host_key(credential, key));
   make_directory(pki_dir);
   RETURN_IF_ERROR(net::replace_key_pair({files.cert, files.key}, {chain, key}));
+  // The worker would not start with the list of an authority that it no longer trusts.
+  if (read_setup_file(files.ca).value_or("") != credential.ca)
+    unlink((pki_dir + "/ca.crl").c_str());
   return write_new_file(files.ca, credential.ca, 0644);
 }
 
 absl::StatusOr<bool> renew_host_certificate(const std::string& authorities,
                                             const std::string& pki_dir, bool forced) {
+  RETURN_IF_ERROR(fetch_revocations(authorities, pki_dir));
   const net::TlsFiles files = worker_files_in(pki_dir);
   ASSIGN_OR_RETURN(const bool due, net::pki_is_due(files.cert));
   if (!due && !forced) return false;
@@ -95,6 +119,7 @@ absl::StatusOr<bool> renew_host_certificate(const std::string& authorities,
     }
     ASSIGN_OR_RETURN(const net::HostCredential credential, net::parse_host_credential(*text));
     RETURN_IF_ERROR(install_host_certificate(credential, pki_dir));
+    RETURN_IF_ERROR(fetch_revocations(authorities, pki_dir));  // in case the authority is new
     return true;
   }
   return absl::UnavailableError(absl::StrCat("no controller has renewed this host's credential: ",

@@ -18,8 +18,9 @@ net::TlsFiles worker_files_in(const std::string& pki_dir);
 absl::Status install_host_certificate(const net::HostCredential& credential,
                                       const std::string& pki_dir);
 
-// Replaces those files with a new credential's, if they are due or `forced`. `authorities` are the
-// addresses at which the authority may be, with commas. Returns whether it has.
+// Fetches the revocation list, and replaces those files with a new credential's if they are due or
+// `forced`. `authorities` are the addresses at which the authority may be, with commas. Returns
+// whether it has replaced them.
 absl::StatusOr<bool> renew_host_certificate(const std::string& authorities,
                                             const std::string& pki_dir, bool forced);
 // Those addresses for these controllers.

@@ -102,5 +102,20 @@ TEST_F(PoolHostTest, ItsCredentialIsRenewedUntilItsSchedulerIsRevoked) {
   EXPECT_FALSE(renew_certificates(settings, /*all=*/true).ok());
 }
 
+TEST_F(PoolHostTest, LearnsThatAControllerIsRevoked) {
+  const auto address_of = [this](const std::string& name, const std::string& dir) {
+    const net::TlsFiles own = net::pki_issue(ca_, {Role::kController, name}).value();
+    return "127.0.0.1:" + std::to_string(serve_authority(dir, own, 0).value());
+  };
+  const std::string stolen = address_of("2", root_ + "/none");
+  const std::string both = stolen + "," + address_of("1", ca_);
+  ASSERT_EQ(join(credential_of(ca_, "first")), absl::OkStatus());
+  ASSERT_TRUE(net::pki_revoke(ca_, {Role::kController, "2"}).ok());
+  const net::TlsFiles own = worker_files_in(root_ + kPki);
+  EXPECT_TRUE(renew(stolen, own, "").ok());
+  EXPECT_EQ(renew_host_certificate(both, root_ + kPki, false), absl::StatusOr<bool>(false));
+  EXPECT_FALSE(renew(stolen, own, "").ok());
+}
+
 }  // namespace
 }  // namespace xce::cli
