@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
@@ -331,8 +332,12 @@ int inheritance(JsonCall* call) {
                   {"env", Json::array()},
                   {"umask", absl::StrFormat("%03o", own->umask)},
                   {"resource_limits", spec.options->resource_limits}};
-  for (const std::string& entry : own->environment)
-    if (utf8::is_valid(entry)) call->answer["env"].push_back(entry);
+  for (const std::string& entry : own->environment) {
+    if (!utf8::is_valid(entry))
+      return refuse(-EILSEQ,
+                    code::kVariableNotUtf8(absl::CHexEscape(entry.substr(0, entry.find('=')))));
+    call->answer["env"].push_back(entry);
+  }
   return 0;
 }
 

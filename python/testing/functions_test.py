@@ -176,12 +176,10 @@ class OutcomeTest(ClusterTest):
         self.assertRaisesRegex(TypeError, "must be a list", self.executor().run, "echo hi")
         self.assertEqual(self.stored(), [])
 
-    def test_variable_that_is_not_utf8_is_left_out(self):
-        done = self.cluster.python(
-            "import xce; print(xce.Executor().submit(pow, 2, 5).result())", ODD="\udcff"
-        )
-        self.assertEqual(done.stdout, "32\n")
-        self.assertIn("'ODD'", done.stderr)
+    def test_variable_that_is_not_utf8_is_refused(self):
+        with mock.patch.dict(os.environ, ODD="\udcff"):
+            with self.assertRaisesRegex(xce.Error, "ODD is not UTF-8"):
+                self.executor().submit(pow, 2, 5)
 
     def test_paths_may_contain_spaces_and_percent_signs(self):
         self.folder /= "100%j sure"

@@ -76,6 +76,14 @@ class UnsharedTest(ClusterTest):
         """)
         self.assertEqual(said, "6 tripling\n")
 
+    def test_modules_that_do_not_fit_are_not_replaced_by_the_hosts(self):
+        self.write("large.py", f"TEXT = {os.urandom(1_000_000).hex()!r}\ndef one(): return 1")
+        said = self.script("""
+            import large, xce
+            print(xce.Executor().submit(large.one).exception())
+        """)
+        self.assertIn("snapshot=False", said)
+
     def test_max_workers_fails_with_advice(self):
         job = self.executor(max_workers=1).submit(abs, 1)
         self.assertRaisesRegex(xce.JobFailed, "needs a shared folder", job.result, TIMEOUT_S)

@@ -34,7 +34,6 @@ class Inline:
         self._uploads = _login.is_outside()
         self.needed = self._uploads  # some host cannot see the folder
         self._connection = connection
-        self._warned = False
         self._fetched: dict[tuple[str, str, str], list[str]] = collections.defaultdict(list)
 
     def request(
@@ -106,20 +105,8 @@ class Inline:
         content = {file: Path(file).read_bytes() for file in results}
         carried = {key: (content.get(file, file), *rest) for key, (file, *rest) in inputs.items()}
         snapshot = Task([calls]).setup["snapshot"]
-        if snapshot:
-            script = _script.inline(calls, carried, _without_code(snapshot), umask)
-            if self._uploads or _fits(script):
-                return script
-        script = _script.inline(calls, carried, b"", umask)
-        if not self._uploads and not _fits(script):
-            return None
-        if snapshot and not self._warned:
-            self._warned = True
-            log.warning(
-                "xce: the snapshot of your modules is too large to send through the controllers, "
-                "so jobs import them from their host's files"
-            )
-        return script
+        script = _script.inline(calls, carried, _without_code(snapshot) if snapshot else b"", umask)
+        return script if self._uploads or _fits(script) else None
 
 
 def _fits(script: str) -> bool:

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import datetime
 import difflib
-import functools
 import os
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Union
 
 from xce import _libxce, _login
-from xce._errors import Error, log
+from xce._errors import Error
 from xce._future import Job
 from xce._inputs import DEPENDENCY_KINDS
 
@@ -140,20 +139,14 @@ def _unknown_setting(name: str, known: list[str]) -> str:
 def environment() -> dict[str, str]:
     if _login.is_outside():  # libxce knows which variables describe only this machine
         return dict(entry.split("=", 1) for entry in _libxce.validate("inheritance")["env"])
-    env = {}
-    for name, value in os.environb.items():
-        try:
-            env[name.decode()] = value.decode()
-        except UnicodeDecodeError:
-            _warn_left_out(name)
+    try:
+        env = {name.decode(): value.decode() for name, value in os.environb.items()}
+    except UnicodeDecodeError:
+        _libxce.validate("inheritance")  # its error names the variable
+        raise
     # The defaults of the job that this program runs in, such as TMPDIR, differ in each attempt.
     for marker in [name for name in env if name.startswith(_DEFAULT_PREFIX)]:
         default, variable = env.pop(marker), marker.removeprefix(_DEFAULT_PREFIX)
         if env.get(variable) == default:
             del env[variable]
     return env
-
-
-@functools.cache
-def _warn_left_out(name: bytes) -> None:
-    log.warning("xce: not passing non-UTF-8 environment variable %r to jobs", os.fsdecode(name))

@@ -196,8 +196,8 @@ class ChunkTask(Task):
         if job_id is None:
             raise JobFailed(
                 f"job {job.id} cannot read {self._batch.directory} on host {host}, and the "
-                "function's arguments are too large to send through the controllers instead "
-                f"(the limit is 750 KiB); {FOLDER_ADVICE}",
+                "arguments and your modules are too large to send through the controllers instead "
+                f"(the limit is 750 KiB); {FOLDER_ADVICE}, or snapshot=False if the host has them",
                 job,
             )
         if not self._submission.inline.needed:
