@@ -332,9 +332,16 @@ void SlurmImport::apply_cluster_rules(const Settings& settings, QueueSettings* q
   made.ignore_memory = !schedules_memory(globals_, settings);
   made.soft_memory = !made.ignore_memory && !enforces_memory_;
   if (made.default_memory_per_cpu_mb != 0) made.default_memory_mb = 0;
-  // Slurm's default
-  made.all_memory =
+  const bool lacks_default =
       !made.ignore_memory && (made.default_memory_per_cpu_mb | made.default_memory_mb) == 0;
+  made.all_memory = lacks_default && made.max_memory_per_cpu_mb == 0;  // Slurm's default
+  if (lacks_default && !made.all_memory) {
+    report_.add(kMissing, absl::StrCat("MaxMemPerCPU=", made.max_memory_per_cpu_mb),
+                absl::StrCat("in queue ", made.name,
+                             ", a job without --mem gets this much per CPU, and not all memory of "
+                             "its hosts; set DefMemPerCPU to choose"));
+    report_.mark_last_as_harmful();
+  }
   if (names_memory_rules_)
     queue->mask |= bit_of(QueueChange::soft_memory) | bit_of(QueueChange::ignore_memory) |
                    bit_of(QueueChange::all_memory);

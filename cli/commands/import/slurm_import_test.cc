@@ -236,6 +236,9 @@ TEST(SlurmImport, ADifferenceForJobsMustBeAcceptedByName) {
     return std::string(check_accepted(import.report(), accepted).message());
   };
   EXPECT_EQ(verdict("NodeName=n CPUs=4\nPartitionName=a DefMemPerNode=9", {}), "");
+  EXPECT_EQ(verdict("PartitionName=a MaxMemPerCPU=9 DefMemPerCPU=9", {}), "");
+  EXPECT_NE(verdict("PartitionName=a MaxMemPerCPU=9", {}).find("--accept MaxMemPerCPU"),
+            std::string::npos);
   const std::string conf =
       "NodeName=n CPUs=4 ThreadsPerCore=2\nPartitionName=a OverSubscribe=FORCE";
   EXPECT_NE(verdict(conf, {"oversubscribe"}).find("--accept OverSubscribe,SelectTypeParameters"),
