@@ -83,9 +83,8 @@ absl::StatusOr<int> apply(cli::Session& session, const Given& given, const Verb&
                           const AccessInfo& access) {
   if (request.entity->kind == AccountEntity::kCluster) {
     if (verb.change == AccountChange::kAdd) {  // it is this one
-      if (!request.conditions.empty() || !request.settings.empty())
-        cli::complain("warning: a cluster's settings are not stored; set them on accounts");
-      return 0;
+      if (request.conditions.empty() && request.settings.empty()) return 0;
+      return absl::InvalidArgumentError("a cluster has no settings; set them on accounts");
     }
     return absl::InvalidArgumentError("the cluster cannot be modified or deleted with sacctmgr");
   }
