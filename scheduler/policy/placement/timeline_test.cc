@@ -68,7 +68,7 @@ TEST(Timeline, UnequalSharesGetTheFirstGapBetweenPlannedJobs) {
   Timeline plan({s.view.hosts(), s.now_ms});
   const std::vector<Share> h1 = {{&s.view.hosts().hosts().at("h1"), 1}};
   for (const int64_t start_ms : {10'000, 40'000, 1'000'000}) {
-    plan.reserve({s.now_ms + start_ms, h1}, {cpus(1), 1}, 10'000);
+    plan.reserve({{h1}, s.now_ms + start_ms}, {cpus(1), 1}, 10'000);
   }
   const Job& job = s.options(1, 1, [](JobOptions& options) { options.tasks = 6; });
   const ClassKey key = s.view.class_of(job.spec, false);
