@@ -131,22 +131,23 @@ requeue::ReadJobs job_reader(xcecli_ctx_t ctx, int* rc) {
   };
 }
 
-int limit_changes_to_stage(xcecli_ctx_t ctx, const JobsChange& change,
-                           const requeue::UnitFinder& finder, JobControl* control,
-                           std::set<JobId>* others) {
-  if (control->script.empty() && !control->replaces_args) return 0;
+// The jobs among whose scripts a new one may belong.
+int read_pipeline(xcecli_ctx_t ctx, const JobsChange& change, const std::vector<Job>& selected,
+                  std::vector<Job>* out) {
+  if (change.control.script.empty()) return 0;
+  *out = selected;
+  JobFilter filter;
+  filter.tags = change.filter.tags;
+  filter.user = change.filter.user;
+  return filter.tags.empty() ? 0 : append_all(ctx, filter, 0, out);
+}
+
+CodedText limit_changes_to_stage(const JobsChange& change, const requeue::UnitFinder& finder,
+                                 const std::vector<Job>& pipeline, JobControl* control,
+                                 std::set<JobId>* others) {
   requeue::Selection selection;
   for (const JobId id : control->ids) selection.emplace(id, &finder.record_of(id).spec);
-  std::vector<Job> tagged;
-  if (!control->script.empty() && !change.filter.tags.empty()) {
-    JobFilter filter;
-    filter.tags = change.filter.tags;
-    filter.user = change.filter.user;
-    if (const int rc = append_all(ctx, filter, 0, &tagged); rc < 0) return rc;
-  }
-  const CodedText why =
-      requeue::limit_to_stage(selection, change.script_path, tagged, control, others);
-  return why.empty() ? 0 : refuse(-E_XCE_INVALID, why);
+  return requeue::limit_to_stage(selection, change.script_path, pipeline, control, others);
 }
 
 // `is_outdated`: a job has ended or started again since it was selected.
@@ -164,20 +165,27 @@ void finish_requeue_plan(const requeue::Unit& unit, ChangePlan* plan, bool* is_o
 int plan_requeue(xcecli_ctx_t ctx, const JobsChange& change, ChangePlan* plan, bool* is_outdated) {
   std::vector<Job> selected;
   std::vector<Job> dependents;
+  std::vector<Job> pipeline;
+  const bool by_filter = change.ids.empty() && change.arrays.empty();
   int rc = selected_jobs(ctx, change, &selected);
   if (rc >= 0 && change.with_downstream) rc = read_dependents(ctx, selected, &dependents);
+  if (rc >= 0 && by_filter) rc = read_pipeline(ctx, change, selected, &pipeline);
   if (rc < 0) return rc;
   requeue::UnitFinder finder(selected, dependents, job_reader(ctx, &rc));
-  const bool by_filter = change.ids.empty() && change.arrays.empty();
+  CodedText first_refusal;
   for (int previews = 0; previews < kMaxPreviews; ++previews) {
     const absl::StatusOr<requeue::Unit> unit = finder.find(by_filter);
     if (!unit.ok()) return rc;
     plan->control.ids = unit->selected;
     plan->control.downstream = unit->downstream;
     std::set<JobId> of_other_stages;
-    rc = by_filter ? limit_changes_to_stage(ctx, change, finder, &plan->control, &of_other_stages)
-                   : 0;
-    if (rc < 0) return rc;
+    const CodedText unclear = by_filter ? limit_changes_to_stage(change, finder, pipeline,
+                                                                 &plan->control, &of_other_stages)
+                                        : CodedText();
+    // Once the script's own stage is refused, that is the cause.
+    if (!unclear.empty()) {
+      return refuse(-E_XCE_INVALID, first_refusal.empty() ? unclear : first_refusal);
+    }
     // The log should not hold an environment that nothing needs.
     plan->control.environment =
         unit->without_secrets != 0 ? change.control.environment : std::vector<std::string>();
@@ -187,6 +195,7 @@ int plan_requeue(xcecli_ctx_t ctx, const JobsChange& change, ChangePlan* plan, b
       if (of_other_stages.count(one.job) != 0) one.downstream = false;
       if (one.effect != xce::Effect::kRefused) continue;
       finder.exclude(one);
+      if (first_refusal.empty() && !one.downstream) first_refusal = one.message;
       has_refusal = true;
     }
     if (has_refusal) continue;

@@ -81,7 +81,10 @@ std::string name_with_hash(const std::string& entry) {
 bool is_secret(const std::string& entry) {
   const std::pair<std::string, Word> variable = absl::StrSplit(entry, absl::MaxSplits('=', 1));
   const auto& [name, value] = variable;
-  if (value.empty() || absl::StartsWith(entry, kDeletedVariables)) return false;
+  const bool is_switch =
+      value.size() <= 1 ||
+      has_any(value, {"true", "false", "yes", "no", "on", "off"}, absl::EqualsIgnoreCase);
+  if (is_switch || absl::StartsWith(entry, kDeletedVariables)) return false;
   // Paths have hashes of packages, and Lmod encodes its table of modules.
   const bool may_be_random = value[0] == '/' || absl::StartsWith(name, "_ModuleTable") ||
                              absl::StartsWith(name, "__LMOD_");

@@ -20,9 +20,9 @@ TEST(Secrets, AreFoundByTheirNamesOrValues) {
   }
   for (const char* const entry :
        {"SAMPLE=SRR1234567890123456", "PWD=/home/ann", "OLDPWD=/", "SSH_AUTH_SOCK=/tmp/agent",
-        "TOKEN_FILE=token", "TOKENIZERS_PARALLELISM=false", "GIT_AUTHOR_NAME=Ann",
-        "API_KEY=", "PATH=/spack/gcc-3f9a0c7e51b2d4f68a13/bin",
-        "_ModuleTable001_=X01vZHVsZVRhYmxlXz17", "URL=https://site/ann@lab", "LEARNING_RATE=0.1"}) {
+        "TOKEN_FILE=token", "TOKENIZERS_PARALLELISM=false", "GIT_AUTHOR_NAME=Ann", "API_KEY=",
+        "PATH=/spack/gcc-3f9a0c7e51b2d4f68a13/bin", "_ModuleTable001_=X01vZHVsZVRhYmxlXz17",
+        "URL=https://site/ann@lab", "LEARNING_RATE=0.1", "AUTO_PIN=0", "USE_AUTH=False"}) {
     EXPECT_FALSE(is_secret(entry)) << entry;
   }
 }

@@ -15,8 +15,8 @@ namespace xce::requeue {
 using Selection = std::map<JobId, const JobSpec*>;  // of each of JobControl::ids
 
 // If the jobs were submitted from several files, leaves the changes to those from `script_path`.
-// The rest move to control->downstream, and are added to `others`. `pipeline` has the jobs with the
-// filter's tags. Returns why the stage is unclear, or nothing.
+// The rest move to control->downstream, and are added to `others`. `pipeline` has the jobs that
+// match the filter or its tags. Returns why the stage is unclear, or nothing.
 CodedText limit_to_stage(const Selection& selection, const std::string& script_path,
                          const std::vector<Job>& pipeline, JobControl* control,
                          std::set<JobId>* others);
