@@ -24,7 +24,9 @@ const OUTCOME = {
   suspend: "Suspended jobs are paused and keep their memory.",
   resume: "Resumed jobs continue from where they were paused.",
   requeue: "Requeued jobs are stopped if they are running, and start again from the beginning.",
-  kill: "Running processes get SIGTERM, then SIGKILL. This cannot be undone.",
+  kill:
+    "Running processes get SIGTERM, then SIGKILL. This cannot be undone. " +
+    "Jobs that wait for a killed job to succeed will not start.",
 };
 
 // Buttons for what can be done to a job or an array whose tasks are in these states. `what` has its title, and what will be touched.

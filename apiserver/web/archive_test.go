@@ -51,6 +51,8 @@ func TestAJobOrATaskIsOpenedByItsID(t *testing.T) {
 	p.shows("#job", "there is no task 23_900")
 	p.visit("?job=x")
 	p.shows("#job", `"x" is not a job ID`)
+	p.visit("?array=y")
+	p.shows("#job", `"y" is not a job ID`)
 }
 
 func TestTheDatesOfAnAddressMeanTheSameEverywhere(t *testing.T) {

@@ -43,10 +43,10 @@ function moveInGrid(event) {
   cells[at + step].focus();
 }
 
-function requeueFailed(id, cells, all) {
+function requeueFailed(id, cells) {
   const ask = () =>
     proposeRerun(
-      `Requeue ${count(all, "failed task")} of array ${id}?`,
+      `Requeue the failed tasks of array ${id}?`, // without their number: it also names the draft
       make("p", {}, "The failed tasks start again from the beginning. The other tasks are not affected."),
       "Requeue",
       { arrays: [id], states: FAILED },
@@ -64,7 +64,7 @@ export async function refreshArray(id) {
         ? await cellsOf(id, `&state=${FAILED.join()}`)
         : cells.filter((cell) => FAILED.includes(cell.state));
   if (!isShown(id)) return;
-  latest = { id, array, cells, first, failed, failedTasks };
+  latest = { id, array, cells, first, failed };
   draw();
 }
 
@@ -77,7 +77,7 @@ function requestsOf(cells) {
 const isShown = (id) => new URLSearchParams(location.search).get("array") === String(id);
 
 function draw() {
-  const { id, array, cells, first, failed, failedTasks } = latest;
+  const { id, array, cells, first, failed } = latest;
   if (!isShown(id)) return;
   const states = taskStates(array),
     sheet = sheetOf(first),
@@ -140,7 +140,7 @@ function draw() {
     failureTable(array, failed, sheet, draw),
     failed.length > 0 &&
       mayControl(array.user, first?.account) &&
-      make("p", { class: "actions" }, requeueFailed(id, failed, failedTasks)),
+      make("p", { class: "actions" }, requeueFailed(id, failed)),
     facts([
       ["User", array.user],
       ["Queue", array.queue],

@@ -6,14 +6,15 @@ import { count } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
-const NO_PRIMARY = "there is no primary controller";
+// There may be one on the other side of a partition.
+const NO_PRIMARY = "no primary controller was found";
 
 /** Replaces what the last primary said about the controllers. @param {Resource[]} controllers */
 function showOutage(controllers) {
   const reached = controllers.filter((one) => one.responds).length;
   showIn(
     "outage",
-    `There is no primary controller: the API server reaches ${reached} of `,
+    `The API server finds no primary controller. It reaches ${reached} of `,
     `${count(controllers.length, "controller")}. A majority must be running and connected. `,
     "Until then, running jobs continue, and changes wait.",
   );

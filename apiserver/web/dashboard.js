@@ -72,7 +72,7 @@ async function read() {
     if (String(id) === job) return refreshJob(id);
     return address().get("job") === job && go(`?job=${id}`, true);
   }
-  if (array) return (await load("./array.js")).refreshArray(Number(array));
+  if (array) return (await load("./array.js")).refreshArray(await idOf(array));
   const [parts, hosts, { queues }] = await Promise.all([
     readJobs(at),
     allHosts(),

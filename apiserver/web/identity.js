@@ -63,8 +63,10 @@ export function become(next, reason) {
 
 /** Also forgets what the user has typed. */
 export function signOut() {
+  const changes = stored(CHANGES);
   sessionStorage.clear();
-  reload();
+  store(CHANGES, changes); // so that the sign-in dialog says that they were dropped
+  become("");
 }
 
 // The Back button can bring back a page that was loaded with an earlier token.

@@ -166,6 +166,7 @@ const details = (job) =>
     ["User", job.user],
     ["Queue", queuesOf(job)],
     ["Tags", tagLinks(job)],
+    ["Replica of", job.service && make("a", { href: "?view=services" }, `service ${job.service}`)],
     ["Request", asks(job)],
     ["Time limit", job.time_limit_s > 0 && span(job.time_limit_s * 1000)],
     ["Hosts", job.hosts.length > 0 && hostLinks(job.hosts)],

@@ -1,8 +1,9 @@
 // The dialog before a change of jobs. It shows the server's dry run of the very request that it
-// sends, and that request fails if the server would by then do something else.
+// sends, and that request fails if the server would by then do something else. Jobs that merely
+// start or end do not hold up a change of many jobs, because a busy array could never be killed.
 import { ask } from "./api.js";
 import { groupBy } from "./lists.js";
-import { propose } from "./proposal.js";
+import { objectToUnseen, propose } from "./proposal.js";
 import { loginVariables } from "./rights.js";
 import { kindOf } from "./words.js";
 
@@ -24,7 +25,7 @@ const headingOf = ({ effect, state, downstream }) =>
   (EFFECTS[effect] ?? (state === "COMPLETED" ? "Run again, although completed" : "Run again")) +
   (downstream ? " (downstream)" : "");
 
-// Which of an array's tasks wait or run changes all the time, and the text must not.
+// Which of an array's tasks wait or run changes all the time, so they are not listed.
 /** @param {Resource} one */
 const nameOf = ({ name, label, array_id, effect, state }) =>
   array_id && effect !== "repeated" && !/\[\d+\]$/.test(label)
@@ -66,6 +67,13 @@ function wordsOf(effects, previews) {
   return lines.join("\n");
 }
 
+/** Whether it can repeat or end jobs without the user asking for that. @param {Resource} body */
+const isRisky = ({ action }) => action === "requeue" || action === "modify";
+
+/** Whether it means many jobs, whichever of them wait or run by then. @param {Resource} body */
+const isSweeping = ({ action, ids, arrays }) =>
+  action !== "requeue" && (ids?.length !== 1 || arrays?.length > 0);
+
 /** @param {Resource} body */
 const complete = (body) =>
   body.action === "requeue" ? { ...body, archived_env: loginVariables() } : body;
@@ -103,10 +111,21 @@ export function proposeJobChange(title, what, button, bodiesOf, { warn, onSend }
     };
     return [wordsOf(effects, previews), warning].filter(Boolean).join("\n");
   }
+  /** @param {Resource[]} bodies */
+  const wasTried = (bodies) => last.asked === JSON.stringify(bodies);
+  /** @param {string} warning @param {string} seen @param {FormData} form */
+  function object(warning, seen, form) {
+    const bodies = bodiesOf(form).map(complete);
+    if (!wasTried(bodies) && bodies.some(isRisky))
+      return "Nothing was sent, because its dry run has not succeeded.";
+    if (wasTried(bodies) && last.isMild && (!seen || bodies.some(isSweeping))) return "";
+    return objectToUnseen(warning, seen);
+  }
   /** @param {FormData} form */
   function requests(form) {
     const bodies = bodiesOf(form).map(complete),
-      digests = last.asked === JSON.stringify(bodies) ? last.digests : [];
+      isGuarded = bodies.some(isRisky) || !bodies.some(isSweeping),
+      digests = isGuarded && wasTried(bodies) ? last.digests : [];
     onSend?.();
     return bodies.map((body, i) => ({
       name: bodies.length > 1 ? `part ${i + 1}` : button,
@@ -114,5 +133,5 @@ export function proposeJobChange(title, what, button, bodiesOf, { warn, onSend }
       body: { ...body, precondition: digests[i] },
     }));
   }
-  propose(title, what, button, requests, dryRun, () => last.isMild);
+  propose(title, what, button, requests, dryRun, object);
 }

@@ -69,7 +69,7 @@ func (m *mock) preview(body object) object {
 }
 
 func (m *mock) changeJobs(body object) any {
-	if body["precondition"] != m.preview(body)["digest"] {
+	if digest, given := body["precondition"]; given && digest != m.preview(body)["digest"] {
 		return fault{409, "E_XCE_STALE", "the jobs have changed since the dry run"}
 	}
 	answer := object{"action": body["action"]}
@@ -119,6 +119,19 @@ func TestAChangeFailsIfTheJobEndsAfterTheLastDryRun(t *testing.T) {
 	cluster.hasChanged(t)
 }
 
+func TestARequeueIsNeverSentWithoutItsDryRun(t *testing.T) {
+	cluster := newMock(6, 0)
+	p := browse(t, cluster, "?job=22", 1280, 900)
+	p.shows("#job .actions", "Requeue")
+	cluster.with(func() { cluster.down = true })
+	p.press("Requeue")
+	p.shows("#proposal-warning", "cannot be checked")
+	p.click("#proposal-do")
+	p.shows("#proposal[open] #proposal-problem", "its dry run has not succeeded")
+	cluster.with(func() { cluster.down = false })
+	p.confirmsOnlyAfter("losing progress")
+}
+
 func TestATagHasAPageThatRepairsItsJobs(t *testing.T) {
 	cluster := newMock(6, 0)
 	for _, r := range cluster.rows[20:36] {
@@ -138,4 +151,6 @@ func TestATagHasAPageThatRepairsItsJobs(t *testing.T) {
 	p.click("#proposal-do")
 	p.shows("#changes", "done")
 	cluster.hasChanged(t, "requeue 21", "requeue 27")
+	p.visit("?view=tag&tag=")
+	p.shows("#job .story", "No job has this tag.")
 }

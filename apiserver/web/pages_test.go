@@ -344,7 +344,7 @@ func sampleSiteReport(hasAttempts bool, measures ...string) object {
 
 func TestTheReportsAboutTheSite(t *testing.T) {
 	failures := sampleSiteReport(true, "lost", "host", "restart", "preemption", "failure")
-	failures["hosts"] = []any{object{"host": "node04", "attempts": 3, "lost_s": object{"cpu": 7200}}}
+	failures["hosts"] = []any{object{"host": "node04", "attempts": 3, "lost_s": object{"cpu": 7200, "mem": 1}}}
 	cluster := newMock(6, 0)
 	cluster.more = object{"report/failures": failures,
 		"report/efficiency": sampleSiteReport(true, "allocated", "used"),
@@ -364,4 +364,19 @@ func TestTheReportsAboutTheSite(t *testing.T) {
 	require.Equal(t, "CPUs used | GPUs used | Memory used", p.text("#job figcaption"))
 	choose("failures")
 	p.shows("#hosts-that-lost-most-table", "node04")
+	require.Contains(t, p.text("#hosts-that-lost-most-table"), "<0.01")
+}
+
+func TestAChartAveragesOnlyOverTheRecordedTime(t *testing.T) {
+	report := sampleSiteReport(false, "capacity", "allocated", "idle", "drained", "down",
+		"reserved", "maintenance", "powering", "unknown")
+	report["intervals"].([]any)[0].(object)["allocated_s"] = object{"cpu": 5 * 3600}
+	report["notice_codes"] = []object{{"reason_code": "records_begin_later",
+		"reason_arguments": object{"since": "2026-03-01T23:00:00Z"}}}
+	cluster := newMock(6, 0)
+	cluster.more = object{"report/utilization": report}
+	p := browse(t, cluster, "?view=report&topic=utilization&month=2026-03", 1280, 900)
+	p.shows("#job figcaption", "CPUs")
+	require.Equal(t, "5", p.script(
+		"document.querySelector('time-chart').chart.lines.find((one) => one.name === 'allocated').values[0]"))
 }

@@ -25,15 +25,18 @@ function saveDraft(title) {
   return draft;
 }
 
+/** Objects to a warning that the user has not seen. @param {string} warning @param {string} seen */
+export const objectToUnseen = (warning, seen) =>
+  warning && warning !== seen ? "Nothing was sent. Confirm again to accept this." : "";
+
 /**
  * Asks whether to make a change. `warn` runs when the dialog opens, after typing, and again on
- * confirmation. If it then has a new warning, the dialog stays open.
+ * confirmation. If `object` then has an objection, the dialog shows it and stays open.
  * @param {string} title @param {import("./parts.js").View} what @param {string} button
  * @param {Requests | ((form: FormData) => Requests | Promise<Requests>)} requests Null keeps the
  * dialog open.
  * @param {Warn} [warn]
- * @param {() => boolean} [isMild] Whether the last warning only repeats what the user has asked for.
- * It then needs no second confirmation, unless it replaces another one.
+ * @param {(warning: string, seen: string, form: FormData) => string} [object]
  */
 export function propose(
   title,
@@ -41,7 +44,7 @@ export function propose(
   button,
   requests,
   warn = async () => "",
-  isMild = () => false,
+  object = objectToUnseen,
 ) {
   let shown = "",
     newest = 0,
@@ -59,15 +62,17 @@ export function propose(
   async function submit(event) {
     if (event.submitter !== confirm) return;
     event.preventDefault();
+    showIn("proposal-do", "Checking…"); // which takes many seconds during an outage
     const seen = shown,
       data = new FormData(form),
       draft = saveDraft(title),
       warning = await check();
+    if (isCurrent()) showIn("proposal-do", button);
     // Meanwhile, a second click may have sent it, or the user may have left the dialog.
     const isWanted = () => dialog.open && isCurrent();
     if (!isWanted()) return;
-    if (warning && warning !== seen && (seen || !isMild()))
-      return showIn("proposal-problem", "Nothing was sent. Confirm again to accept this.");
+    const objection = object(warning, seen, data);
+    if (objection) return showIn("proposal-problem", objection);
     const made = await (typeof requests === "function" ? requests(data) : requests);
     if (!made || !isWanted()) return;
     dialog.close();

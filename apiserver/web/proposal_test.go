@@ -19,7 +19,7 @@ func (p *page) value(name string) string {
 func (p *page) confirmsOnlyAfter(warning string) {
 	p.t.Helper()
 	p.script("document.getElementById('proposal-do').click()")
-	p.shows("#proposal[open] #proposal-problem", "Nothing was sent")
+	p.shows("#proposal[open] #proposal-problem", "Nothing was sent. Confirm again")
 	require.Contains(p.t, p.text("#proposal-warning"), warning)
 	p.cluster.with(func() { require.Empty(p.t, p.cluster.changes) })
 	p.picture(p.t.Name())

@@ -3,7 +3,7 @@ import { get } from "./api.js";
 import { make } from "./dom.js";
 import { dateTime, facts, hostLinks, showIn, table } from "./parts.js";
 import { propose } from "./proposal.js";
-import { mayChange } from "./rights.js";
+import { mayControl } from "./rights.js";
 import { ago } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
@@ -55,7 +55,9 @@ function section(service, domain) {
       replicas.map(row),
       "It has no replicas now.",
     ),
-    mayChange() && !service.stopping && stopButton(service),
+    mayControl(service.user, service.account) &&
+      !service.stopping &&
+      make("p", { class: "actions" }, stopButton(service)),
   );
 }
 

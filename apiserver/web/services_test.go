@@ -22,4 +22,10 @@ func TestTheServicesPageShowsAddressesReplicasAndFailuresAsText(t *testing.T) {
 		require.Contains(t, p.text(".pool"), text)
 	}
 	p.inEveryLook("services")
+	require.Equal(t, "Stop", p.text(".pool button"))
+
+	cluster.with(func() { cluster.more["whoami"] = object{"user": "bob", "role": "user"} })
+	p = browse(t, cluster, "?view=services", 1280, 900)
+	p.shows(".pool", "ann, bob")
+	require.Empty(t, p.text(".pool button"), "a caller may not stop the service")
 }

@@ -43,8 +43,11 @@ export const TOPICS = {
 };
 
 /** @param {number | undefined} seconds */
-export const inHours = (seconds) =>
-  seconds ? (seconds / 3600).toLocaleString("en", { maximumFractionDigits: 2 }) : "–";
+export function inHours(seconds) {
+  if (!seconds) return "–";
+  const text = (seconds / 3600).toLocaleString("en", { maximumFractionDigits: 2 });
+  return text === "0" ? "<0.01" : text;
+}
 /** @param {string} word */
 export const capitalized = (word) => word[0].toUpperCase() + word.slice(1);
 /** @param {string} resource */
@@ -68,12 +71,27 @@ const resourcesOf = ({ measures: [whole] }, row) =>
 const lengthInSeconds = ({ since_time, until_time }) =>
   Math.max(1, (Date.parse(until_time) - Date.parse(since_time)) / 1000);
 
+/** The time before the first record must not lower the averages. @param {Resource} report */
+function recordedIntervals({ intervals, notice_codes }) {
+  /** @type {string | undefined} */
+  const since = notice_codes?.find(
+    (/** @type {Resource} */ one) => one.reason_code === "records_begin_later",
+  )?.reason_arguments.since;
+  const begin = Date.parse(since ?? "");
+  return /** @type {Resource[]} */ (intervals).map((one) =>
+    Date.parse(one.since_time) < begin && begin < Date.parse(one.until_time)
+      ? { ...one, since_time: since }
+      : one,
+  );
+}
+
 /** @param {string} name @param {Resource} report @param {string} resource */
-function chartOf(name, { intervals, total }, resource) {
-  const topic = TOPICS[name],
+function chartOf(name, report, resource) {
+  const intervals = recordedIntervals(report),
+    topic = TOPICS[name],
     { measures, colors } = topic;
   // The last value is repeated at the end of its interval.
-  const steps = [...intervals, intervals.at(-1)];
+  const steps = [...intervals, ...intervals.slice(-1)];
   const times = steps.map((one, i) =>
     Date.parse(i < intervals.length ? one.since_time : one.until_time),
   );
@@ -100,7 +118,7 @@ function chartOf(name, { intervals, total }, resource) {
     ...chart,
     title: titleOf(resource) + (isLoss ? ", hours lost" : ""),
     stacked: true,
-    lines: lines.filter((line) => secondsOf(total, line.name, resource)),
+    lines: lines.filter((line) => secondsOf(report.total, line.name, resource)),
   });
 }
 

@@ -86,7 +86,8 @@ export async function refreshTag(address) {
   const tag = address.get("tag") ?? "",
     user = address.get("user") ?? ownName() ?? "",
     query = new URLSearchParams({ tag, user }),
-    { jobs, more } = await firstPages(`jobs?${query}`, FIELDS, PAGES);
+    // To the server, an empty tag is no filter.
+    { jobs, more } = await firstPages(`jobs?${query}`, FIELDS, tag ? PAGES : 0);
   if (new URLSearchParams(location.search).toString() !== address.toString()) return;
   const states = statesOf(jobs),
     total = Object.values(states).reduce((sum, n) => sum + n, 0),
