@@ -39,6 +39,8 @@ type cluster struct {
 	apiFlags    []string // of the apiserver, beside what every one gets
 	metrics     []string // where each controller serves them; nil: nowhere
 	token       string   // of requests
+
+	enter map[string][]string // by a daemon's name: the command that runs it on its machine
 }
 
 func program(t *testing.T, path string) string {
@@ -107,7 +109,8 @@ func (c *cluster) start(name, path string, args ...string) *exec.Cmd {
 	log, err := os.OpenFile(filepath.Join(c.dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	require.NoError(c.t, err)
 	defer log.Close()
-	command := exec.Command(program(c.t, path), args...)
+	words := slices.Concat(c.enter[name], []string{program(c.t, path)}, args)
+	command := exec.Command(words[0], words[1:]...)
 	command.Stdout, command.Stderr = log, log
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	require.NoError(c.t, command.Start())

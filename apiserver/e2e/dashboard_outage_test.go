@@ -21,23 +21,29 @@ type balancer struct {
 	*httptest.Server
 	requests, changes atomic.Int64
 	beforeChange      chan func() // each runs once, before the next change is passed on
+	servers           atomic.Pointer[[]string]
 }
 
-func newBalancer(t *testing.T, servers ...string) *balancer {
-	lb := &balancer{beforeChange: make(chan func(), 1)}
+func (lb *balancer) use(servers ...string) { lb.servers.Store(&servers) }
+
+func (c *cluster) balance(servers ...string) *balancer {
+	t, lb := c.t, &balancer{beforeChange: make(chan func(), 1)}
+	lb.use(servers...)
 	lb.Server = httptest.NewTLSServer(&httputil.ReverseProxy{
+		Transport: c.http.Transport,
 		Rewrite: func(r *httputil.ProxyRequest) {
+			servers := *lb.servers.Load()
 			target, err := url.Parse(servers[int(lb.requests.Add(1))%len(servers)])
 			assert.NoError(t, err)
 			r.SetURL(target)
 			r.Out.Host = r.In.Host
-			if r.In.Header.Get("Idempotency-Key") != "" && len(lb.beforeChange) > 0 {
+			if isChange(r.In) && len(lb.beforeChange) > 0 {
 				(<-lb.beforeChange)()
 			}
 		},
 		ModifyResponse: func(r *http.Response) error {
 			// On a slow machine the primary can step down before the first change reaches it.
-			if r.Request.Method == http.MethodPost && lb.changes.Add(1) == 1 && r.StatusCode == 503 {
+			if isChange(r.Request) && lb.changes.Add(1) == 1 && r.StatusCode == 503 {
 				return errors.New("the answer is lost")
 			}
 			return nil
@@ -47,6 +53,8 @@ func newBalancer(t *testing.T, servers ...string) *balancer {
 	return lb
 }
 
+func isChange(r *http.Request) bool { return r.Header.Get("Idempotency-Key") != "" }
+
 func (c *cluster) controllerAddress(i int) string { return strings.Split(c.masters, ",")[i] }
 
 func TestThePageKeepsAnOutcomeUnknownAndNamesALostMajority(t *testing.T) {
@@ -55,7 +63,7 @@ func TestThePageKeepsAnOutcomeUnknownAndNamesALostMajority(t *testing.T) {
 	s.startAll()
 	s.startWorker()
 	s.await("", "GET hosts/host1", 200, "")
-	lb := newBalancer(t, s.url, s.anotherServer(s.apiFlags...).url)
+	lb := s.balance(s.url, s.anotherServer(s.apiFlags...).url)
 	b := s.browse()
 	b.do(chromedp.Navigate(lb.URL + "/?view=report"))
 	b.shows("#job", "Hours used") // the page keeps this report
@@ -76,7 +84,7 @@ func TestThePageKeepsAnOutcomeUnknownAndNamesALostMajority(t *testing.T) {
 	b.shows("#changes", "may have been applied")
 	b.press("Report")
 	b.shows("#outage", "reaches 1 of 3 controllers. A majority must be running")
-	b.shows("#age", "there is no primary controller")
+	b.shows("#age", "no primary controller was found")
 	b.press("Stop")
 	b.shows("#changes", "stopped, 1 unknown outcome")
 
