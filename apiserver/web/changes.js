@@ -48,7 +48,8 @@ async function insist(change, request, at) {
     } catch ({ status, code, retryable, message }) {
       // A server error without a problem body comes from a proxy; the key makes a repetition safe.
       unsure ||= !status || (status >= 500 && !(status === 503 && code));
-      if (!(retryable ?? !(status < 500))) {
+      // An outdated request is safe to repeat, but would be refused again, or applied when nobody expects it.
+      if (code === "E_XCE_STALE" || !(retryable ?? !(status < 500))) {
         unsure &&= status >= 500 || status === 401 || status === 403;
         problem = message;
         break;

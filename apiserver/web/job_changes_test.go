@@ -115,7 +115,7 @@ func TestAChangeFailsIfTheJobEndsAfterTheLastDryRun(t *testing.T) {
 	p.press("Requeue")
 	p.shows("#proposal-warning", "losing progress")
 	p.click("#proposal-do")
-	p.shows("#changes", "the jobs have changed since the dry run")
+	p.shows("#changes .failed", "the jobs have changed since the dry run")
 	cluster.hasChanged(t)
 }
 

@@ -452,7 +452,7 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	status := http.StatusOK
 	if problem, bad := answer.(fault); bad {
 		status = problem.status
-		answer = map[string]any{"detail": problem.detail, "code": problem.code, "retryable": problem.status == 503}
+		answer = map[string]any{"detail": problem.detail, "code": problem.code, "retryable": problem.status == 503 || problem.status == 409}
 		if problem.code == "" {
 			answer = "the error page of a proxy"
 		}
