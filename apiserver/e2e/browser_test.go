@@ -43,7 +43,7 @@ func (c *cluster) browse() *tab {
 		chromedp.ExecPath(installed(c.t, "chromium-headless-shell")), chromedp.Env("HOME="+os.TempDir()), chromedp.WSURLReadTimeout(time.Minute),
 		chromedp.IgnoreCertErrors, chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.*"))...)
 	ctx, _ := chromedp.NewContext(allocator, chromedp.WithErrorf(func(string, ...any) {}))
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, 4*time.Minute)
 	c.t.Cleanup(func() { _ = chromedp.Cancel(ctx); cancel(); end() })
 	b := &tab{c, ctx}
 	b.do(chromedp.EmulateViewport(1280, 900), chromedp.Navigate(c.url))

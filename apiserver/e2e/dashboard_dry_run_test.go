@@ -31,7 +31,7 @@ func TestThePageShowsTheControllersDryRunAndDoesJustThat(t *testing.T) {
 	b.shows("#job .story", "1 failed")
 	b.shows("#job .story", "1 killed")
 
-	// A requeue from the list repeats the failed task and what depends on it.
+	// A requeue from the list repeats the failed task and what depends on it, and only once.
 	s.write("repaired", "")
 	b.visit("?state=failed")
 	b.until("!document.querySelector('[aria-label^=\"Select align\"]').click()")
@@ -39,7 +39,9 @@ func TestThePageShowsTheControllersDryRunAndDoesJustThat(t *testing.T) {
 	b.shows("#proposal[open] #proposal-warning",
 		fmt.Sprintf("Run again: align %s[2].\nRun again (downstream): merge %s.", align, merge))
 	b.picture("requeue")
+	lb.loseAnswer.Store(true)
 	b.confirm()
+	b.shows("#changes", "Requeue 1 job: done")
 	s.await("", "GET jobs/"+merge, 200, `"state":"COMPLETED"`)
 	ran, err := os.ReadFile(s.dir + "/ran")
 	require.NoError(t, err)
@@ -69,7 +71,7 @@ func TestThePageShowsTheControllersDryRunAndDoesJustThat(t *testing.T) {
 		}, patience, patience/1000)
 	}
 	b.confirm()
-	b.shows("#changes", "the jobs have changed since the dry run")
+	b.shows("#changes .failed", "the jobs have changed since the dry run")
 	require.Equal(t, "KILLED", s.expect(200, "GET", "jobs/"+long, "")["state"])
 
 	// One confirmation kills an array whose tasks keep starting.

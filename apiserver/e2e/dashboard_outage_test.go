@@ -22,6 +22,7 @@ type balancer struct {
 	requests, changes atomic.Int64
 	beforeChange      chan func() // each runs once, before the next change is passed on
 	servers           atomic.Pointer[[]string]
+	loseAnswer        atomic.Bool // of the next change
 }
 
 func (lb *balancer) use(servers ...string) { lb.servers.Store(&servers) }
@@ -42,8 +43,12 @@ func (c *cluster) balance(servers ...string) *balancer {
 			}
 		},
 		ModifyResponse: func(r *http.Response) error {
+			if !isChange(r.Request) {
+				return nil
+			}
 			// On a slow machine the primary can step down before the first change reaches it.
-			if isChange(r.Request) && lb.changes.Add(1) == 1 && r.StatusCode == 503 {
+			steppedDown := lb.changes.Add(1) == 1 && r.StatusCode == 503
+			if lb.loseAnswer.Swap(false) || steppedDown {
 				return errors.New("the answer is lost")
 			}
 			return nil
