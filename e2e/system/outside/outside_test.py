@@ -7,8 +7,10 @@ With --jupyter, it runs only JupyterLab, which it downloads first.
 import os
 import pty
 import signal
+import subprocess
 import sys
 import unittest
+from functools import partial
 from pathlib import Path
 
 import world
@@ -235,7 +237,8 @@ class OutsideTest(LoggedIn):
             client = xce.Client()
             for line in sys.stdin:
                 try:
-                    print(bool(client.queues()), flush=True)
+                    client.jobs()
+                    print(True, flush=True)
                 except xce.Error as error:
                     print(error, flush=True)"""
         laptop.run("cat >client.py", program)
@@ -245,6 +248,26 @@ class OutsideTest(LoggedIn):
         self.assertIn("revoked", self.exchange(client, "ask"))
         self.assertEqual(laptop.log_in(cluster.token())[0], 0)
         wait_until("it is accepted again", lambda: self.exchange(client, "ask") == "True")
+
+    def test_controllers_refuse_the_certificate_of_a_revoked_token(self):
+        program = """if True:
+            import base64, socket, sys
+            agent = socket.socket(socket.AF_UNIX)
+            agent.connect("\\0" + open(".config/xce/login/socket").read().strip())
+            agent.sendall(b"certify " + base64.b64encode(sys.stdin.buffer.read()) + b"\\n")
+            print(base64.b64decode(agent.makefile().readline().split()[1]).decode())"""
+        laptop.run("cat >certify.py; xce queues", program)
+        pair = HOME / "pair.pem"
+        pair.touch(0o600)
+        key = "openssl genpkey -algorithm ec -pkeyopt ec_paramgen_curve:P-256"
+        script = f"{key} >key; openssl pkey -in key -pubout | python3 certify.py; cat key"
+        pair.write_text(laptop.run(script))
+        command = ["xce", f"--masters={cluster.launcher.masters}", f"--tls-cert={pair}"]
+        command += [f"--tls-key={pair}", f"--tls-ca={world.SITE}/pki/ca.crt", "queues"]
+        ask = partial(subprocess.run, command, env=cluster.launcher.env, capture_output=True)
+        self.assertEqual(ask().returncode, 0)
+        cluster.xce("token", "revoke", "--user", "ann", self._testMethodName)
+        self.assertIn(b"the token was revoked", ask().stderr)
 
     def test_a_killed_command_frees_its_allocation(self):
         command = self.start("exec xce run --tasks 1 -- sh -c 'echo $XCE_JOB_ID; exec sleep 600'")
