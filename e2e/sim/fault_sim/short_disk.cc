@@ -14,7 +14,8 @@ namespace {
 
 constexpr HostId kHeavyUserHost = 110;
 constexpr uint64_t kMiB = uint64_t{1} << 20, kNeededBytes = 100 * kMiB;
-constexpr size_t kLargeJobs = 10, kLargeJobBytes = 120'000;  // together more than a light user has
+// Each fits into an entry of the simulated log, and together they exceed the exempt 1 MiB.
+constexpr size_t kLargeJobs = 45, kLargeJobBytes = 25'000;
 constexpr uint64_t kReportEvery = kSecond, kEachPhaseWithin = 10 * kSecond;
 
 class ShortDisk {
