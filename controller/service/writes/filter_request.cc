@@ -29,7 +29,7 @@ void add_defaults(const state::State& state, JobSpec* spec) {
   // Retries raise the queue's default memory too, so the filter must see it.
   const auto queue = state.queues().find(spec->queue);
   if (spec->recovery->retry_memory_percent != 0 && queue != state.queues().end())
-    state::add_default_memory(state.version(), queue->second, *spec);
+    state::add_default_memory(queue->second, *spec);
 }
 
 // Collects the distinct jobs that a requeue may run again. That includes jobs that are waiting now,

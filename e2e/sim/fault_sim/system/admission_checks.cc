@@ -209,9 +209,10 @@ bool could_use(const Scene& scene, const JobFacts& waiting, const std::vector<Al
   const JobSpec spec = fit::with_largest_part(waiting.record.spec);
   for (const Alloc& alloc : allocs) {
     const auto host = scene.state.hosts().find(alloc.host);
-    if (host != scene.state.hosts().end() &&
-        alloc.memory_mb < uint64_t{spec.cpus} * host->second.attrs.memory_per_cpu_mb)
-      return false;
+    uint64_t per_cpu_mb = spec.options->memory_per_cpu_mb;  // from its queue
+    if (per_cpu_mb == 0 && host != scene.state.hosts().end())
+      per_cpu_mb = host->second.attrs.memory_per_cpu_mb;
+    if (alloc.memory_mb < spec.cpus * per_cpu_mb) return false;
   }
   return (waiting.record.why == Why::kResources || waiting.record.why == Why::kPriority) &&
          waiting.changed + 3 * kSecond < scene.world.now() && spec.nodes <= allocs.size() &&

@@ -171,12 +171,17 @@ TEST_F(MemoryRules, ANewDefaultReplacesTheOldOne) {
   EXPECT_EQ(set_default("gpu", {10, 20, false}), "several_memory_defaults");
 }
 
-TEST_F(MemoryRules, WithoutADefaultAJobGetsTheMaximumPerCpu) {
+TEST_F(MemoryRules, TheMaximumPerCpuCapsTheShareOfAHostButNeverRaisesIt) {
+  join_host("lean", 8, 4000);
+  EXPECT_EQ(memory_of(in_queue("small")), Memory(0, 0, false));
+  join_host("fat", 4, 8000);
   EXPECT_EQ(memory_of(in_queue("small")), Memory(1000, 0, false));
+  EXPECT_EQ(memory_of(in_queue("small", 8)), Memory(0, 0, false)) << "it fits only the lean host";
   EXPECT_EQ(memory_of(in_queue("gpu")), Memory(0, 0, false));
 }
 
 TEST_F(MemoryRules, SeveralQueuesGiveTheSmallestDefaultWithinEachMaximum) {
+  join_host("fat", 4, 8000);
   const JobSpec in_both = with([](JobOptions& to) { to.queues = {"gpu", "small"}; }, in_queue(""));
   ASSERT_EQ(set_default("gpu", {0, 0, true}), "");
   EXPECT_EQ(memory_of(in_both), Memory(1000, 0, false));
@@ -186,6 +191,8 @@ TEST_F(MemoryRules, SeveralQueuesGiveTheSmallestDefaultWithinEachMaximum) {
 }
 
 TEST_F(MemoryRules, EachPartGetsTheDefaultOfItsQueue) {
+  join_host("fat", 4, 8000);
+  join_host("fat2", 4, 8000);
   ASSERT_EQ(set_default("gpu", {0, 20, false}), "");
   for (const std::string second : {"gpu", "small"}) {
     std::vector<JobPart> parts(2);

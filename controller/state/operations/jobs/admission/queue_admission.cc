@@ -167,7 +167,8 @@ Result settle_existing_job(const Tables& tables, const Admission& admission, con
 
 // What the queue gives to jobs that ask for nothing of it, and whether it takes this one.
 Result settle_size(const Tables& tables, const Queue& queue, JobSpec& spec) {
-  add_default_memory(tables.version, queue, spec);
+  add_default_memory(queue, spec);
+  cap_memory_of_hosts(tables, spec);
   if (spec.options.empty() && queue.max_nodes == 0) return {};  // as with most jobs
   JobOptions options = spec.options;
   if (options.tasks == 0 && options.tasks_per_host != 0)

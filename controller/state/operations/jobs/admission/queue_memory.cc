@@ -1,11 +1,16 @@
 #include "controller/state/operations/jobs/admission/queue_memory.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "controller/state/operations/jobs/admission/host_search.h"
+#include "controller/state/operations/site/possible_hosts.h"
 #include "model/fit/parts.h"
+#include "model/types/host_choice.h"
 
 namespace xce::state {
 namespace {
@@ -18,13 +23,26 @@ void set_memory_rules(bool is_soft, bool is_ignored, JobSpec& spec) {
   spec.options = std::move(options);
 }
 
-// A host's own default could exceed the queue's maximum, so that is the default if no other is set.
-uint32_t default_per_cpu_mb(ClusterVersion version, const Queue& queue) {
-  const bool has_default =
-      (queue.default_memory_per_cpu_mb | queue.default_memory_mb) != 0 || queue.all_memory;
-  return has_default || queue.ignore_memory || !rule::kOneBehavior.holds_at(version)
-             ? queue.default_memory_per_cpu_mb
-             : queue.max_memory_per_cpu_mb;
+// For a job without parts: its queue's maximum per CPU, if it names no memory and a host on which it
+// could run would give it more. Otherwise 0, because the maximum could be more than the hosts have.
+uint32_t needed_cap_mb(const Tables& tables, const JobSpec& spec) {
+  const auto found = tables.queues.find(spec.queue);
+  if (found == tables.queues.end() || names_memory(spec)) return 0;
+  const Queue& queue = found->second;
+  if (queue.max_memory_per_cpu_mb == 0 || queue.ignore_memory) return 0;
+  const absl::StatusOr<HostChoice> choice = tables.choices.of(spec, queue);
+  if (!choice.ok()) return 0;
+  HostSearch search(tables, *choice, spec);
+  bool exceeds = false;
+  each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
+    const uint64_t per_cpu_mb = host.memory_per_cpu_mb != 0
+                                    ? host.memory_per_cpu_mb
+                                    : host.memory_mb / std::max(host.cpus, 1U);
+    exceeds = per_cpu_mb > queue.max_memory_per_cpu_mb && search.allows(host) &&
+              search.room_on(host) != 0;
+    return exceeds ? Look::kDone : Look::kUnsuitable;
+  });
+  return exceeds || tables.work.is_spent() ? queue.max_memory_per_cpu_mb : 0;
 }
 
 bool names_memory(const JobPart& part) {
@@ -38,8 +56,8 @@ bool names_memory(const JobSpec& spec) {
          (spec.options->memory_per_cpu_mb | spec.options->memory_per_gpu_mb) != 0;
 }
 
-void add_default_memory(ClusterVersion version, const Queue& queue, JobSpec& spec) {
-  const uint32_t per_cpu_mb = default_per_cpu_mb(version, queue);
+void add_default_memory(const Queue& queue, JobSpec& spec) {
+  const uint32_t per_cpu_mb = queue.default_memory_per_cpu_mb;
   if ((per_cpu_mb | queue.default_memory_mb) == 0 && !queue.all_memory) return;
   if (names_memory(spec) || fit::has_part_queues(spec)) return;
   JobOptions options = spec.options;
@@ -58,13 +76,31 @@ void add_default_memory_of_part_queues(const Tables& tables, JobSpec& spec) {
   for (JobPart& part : options.parts) {
     if (names_memory(part)) continue;
     const Queue& queue = tables.queues.at(part.queue);
-    part.memory_per_cpu_mb = default_per_cpu_mb(tables.version, queue);
+    part.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
     part.memory_mb = queue.default_memory_mb;
     if (!names_memory(part)) without_amount.push_back(&part);
   }
   // Only the whole job can ask for all memory, which then applies to each of these parts.
   for (const JobPart* part : without_amount)
     options.all_memory = options.all_memory || tables.queues.at(part->queue).all_memory;
+  spec.options = std::move(options);
+}
+
+void cap_memory_of_hosts(const Tables& tables, JobSpec& spec) {
+  if (!tables.follows(rule::kOneBehavior) || names_memory(spec)) return;
+  if (!fit::has_parts(spec)) {
+    const uint32_t cap_mb = needed_cap_mb(tables, spec);
+    if (cap_mb == 0) return;
+    JobOptions options = spec.options;
+    options.memory_per_cpu_mb = cap_mb;
+    spec.options = std::move(options);
+    return;
+  }
+  const std::vector<JobSpec> parts = fit::parts_of(spec);
+  JobOptions options = spec.options;
+  for (size_t i = 0; i < parts.size(); ++i)
+    if (!names_memory(options.parts[i]))
+      options.parts[i].memory_per_cpu_mb = needed_cap_mb(tables, parts[i]);
   spec.options = std::move(options);
 }
 

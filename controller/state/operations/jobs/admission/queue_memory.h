@@ -12,9 +12,11 @@ namespace xce::state {
 bool names_memory(const JobSpec& spec);
 // Gives a job that names no memory the queue's default, if it has one. Skips a job whose parts are
 // in several queues.
-void add_default_memory(ClusterVersion version, const Queue& queue, JobSpec& spec);
+void add_default_memory(const Queue& queue, JobSpec& spec);
 // For such a job. The queue of each part must exist.
 void add_default_memory_of_part_queues(const Tables& tables, JobSpec& spec);
+// After those: keeps the default of the hosts within the queue's maximum per CPU.
+void cap_memory_of_hosts(const Tables& tables, JobSpec& spec);
 
 // Before admission, so that neither a request nor an earlier queue can relax the rules.
 void drop_memory_rules_of_queue(JobSpec& spec);
