@@ -338,7 +338,7 @@ void SlurmImport::apply_cluster_rules(const Settings& settings, QueueSettings* q
   if (lacks_default && !made.all_memory) {
     report_.add(kMissing, absl::StrCat("MaxMemPerCPU=", made.max_memory_per_cpu_mb),
                 absl::StrCat("in queue ", made.name,
-                             ", a job without --mem gets this much per CPU, and not all memory of "
+                             ", a job without --mem gets at most this per CPU, not all memory of "
                              "its hosts; set DefMemPerCPU to choose"));
     report_.mark_last_as_harmful();
   }
