@@ -254,7 +254,12 @@ uint64_t hash_of_change(const JobsChange& change) {
 int send_plan(xcecli_ctx_t ctx, const JobsChange& change, const ChangePlan& plan, Result* result,
               bool* has_op_id) {
   JobControl control = plan.control;
-  if (change.control.precondition != 0) control.precondition = change.control.precondition;
+  // The plan's own digest protects a requeue's selection, and lets an empty selection succeed.
+  // Any other change must not fail merely because a task has started since it was planned.
+  const bool needs_digest = is_requeue(control) || control.ids.empty();
+  if (change.control.precondition != 0 || !needs_digest) {
+    control.precondition = change.control.precondition;
+  }
   Operation op;
   op.category = Category::kWrite;
   op.hash = hash_of_change(change);
