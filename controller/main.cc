@@ -180,8 +180,8 @@ int main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option(
          "--history-environments", flags.history_environments,
-         "What happens to the secrets in a job's environment when the job is archived: 'drop' or "
-         "'keep'. 'purge' is like 'drop', and also deletes the stored ones at the start")
+         "What happens to a job's environment when the job is archived: 'drop' or 'keep'. "
+         "'purge' is like 'drop', and also deletes the stored ones when the controller starts")
       ->capture_default_str();
   app.add_option("--metrics-listen", flags.metrics_listen,
                  "host:port for /metrics (Prometheus), /livez, /readyz and /leader over HTTP; port "

@@ -26,7 +26,7 @@ type JobsChange struct {
 	Args        *[]string          `json:"args,omitempty" doc:"of a requeue: new arguments of the script, or a new command"`
 	Script      string             `json:"script,omitempty" maxLength:"1048576" doc:"of a requeue: a new script"`
 	Env         map[string]string  `json:"env,omitempty" doc:"of a requeue: variables to set"`
-	ArchivedEnv map[string]string  `json:"archived_env,omitempty" doc:"of a requeue: the caller's environment, for the secret variables that the history has deleted"`
+	ArchivedEnv map[string]string  `json:"archived_env,omitempty" doc:"of a requeue: the environment of jobs whose own the history has deleted"`
 
 	Precondition string `json:"precondition,omitempty" maxLength:"20" doc:"the digest from a dry run of this request. The change then fails with 409 if it would do something else"`
 }

@@ -13,7 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
 #include "controller/history/keys.h"
-#include "model/requeue/secrets.h"
+#include "model/text/given_variables.h"
+#include "submission/inheritance/named_variables.h"
 #include "submission/sheet/sheet_rows.h"
 
 namespace xce::history {
@@ -35,29 +36,29 @@ absl::Status visit_shares(
   return status_of(*it);
 }
 
-absl::StatusOr<bool> has_stored_secrets(rocksdb::DB* db, const std::string& body_key) {
+absl::StatusOr<bool> has_stored_environment(rocksdb::DB* db, const std::string& body_key) {
   std::string bytes;
   const rocksdb::Status found = db->Get(scanning(), body_key, &bytes);
   if (found.IsNotFound()) return false;
   RETURN_IF_ERROR(as_data_loss(found));
   ASSIGN_OR_RETURN(const auto body, read_body(bytes));
-  return without_secrets(*body).has_value();
+  return without_environment(*body).has_value();
 }
 
-absl::StatusOr<uint64_t> mark_rows_with_secrets(rocksdb::DB* db) {
+absl::StatusOr<uint64_t> mark_rows_with_environments(rocksdb::DB* db) {
   JobFilter everything;
   everything.steps = Steps::kAll;
   uint64_t jobs = 0;
   std::string last_body;  // its key
-  bool has_secrets = false;
+  bool has_environment = false;
   const auto mark = [&](const rocksdb::Slice& key, std::string_view row) -> absl::Status {
     ASSIGN_OR_RETURN(std::optional<Job> job, read_if(row, everything));
     if (!job) return absl::OkStatus();
     if (std::string body = body_key(job->id, job->spec.user, body_of(row)); body != last_body) {
-      ASSIGN_OR_RETURN(has_secrets, has_stored_secrets(db, body));
+      ASSIGN_OR_RETURN(has_environment, has_stored_environment(db, body));
       last_body = std::move(body);
     }
-    if (!has_secrets) return absl::OkStatus();
+    if (!has_environment) return absl::OkStatus();
     jobs += job->tasks;
     job->deleted = DeletedPart::kEnvironment;
     return as_data_loss(db->Put({}, key, encode_record(departed_of(row), *job, body_of(row))));
@@ -78,7 +79,7 @@ bool is_exported(const std::string& entry, const std::string& list) {
 
 }  // namespace
 
-std::optional<JobBody> without_secrets(const JobBody& body) {
+std::optional<JobBody> without_environment(const JobBody& body) {
   const std::string_view sheet = sheet_in(body.env);
   constexpr std::string_view kExport = "SLURM_EXPORT_ENV=";
   std::string exported;
@@ -90,23 +91,25 @@ std::optional<JobBody> without_secrets(const JobBody& body) {
   for (const std::string& entry : body.env.list()) {
     const bool is_of_slurm =
         absl::StartsWith(entry, "SLURM_") && !absl::StartsWith(entry, "SLURM_JWT=");
-    if (is_of_slurm || (!sheet.empty() && entry == sheet) || !requeue::is_secret(entry) ||
+    if (is_of_slurm || (!sheet.empty() && entry == sheet) ||
+        absl::StartsWith(entry, cli::kGivenVariables) || absl::StartsWith(entry, kNamedVariables) ||
         (!exported.empty() && is_exported(entry, exported)))
       kept.push_back(entry);
     else
       deleted.push_back(entry);
   }
   if (deleted.empty()) return std::nullopt;
-  kept.push_back(requeue::deleted_variables_entry(deleted));
+  std::string named = named_variables_entry(body.script, body.args, std::move(deleted));
+  if (!named.empty()) kept.push_back(std::move(named));
   return JobBody{body.script, body.args, SharedTexts(std::move(kept))};
 }
 
-void delete_secrets(std::vector<Job>* jobs) {
+void delete_environments(std::vector<Job>* jobs) {
   std::map<std::shared_ptr<const JobBody>, std::shared_ptr<const JobBody>> replacements;
   for (Job& job : *jobs) {
     if (job.spec.body == nullptr) continue;
     const auto [known, is_new] = replacements.try_emplace(job.spec.body);
-    if (auto body = is_new ? without_secrets(*job.spec.body) : std::nullopt)
+    if (auto body = is_new ? without_environment(*job.spec.body) : std::nullopt)
       known->second = std::make_shared<const JobBody>(*std::move(body));
     if (known->second == nullptr) continue;
     job.spec.body = known->second;
@@ -114,13 +117,13 @@ void delete_secrets(std::vector<Job>* jobs) {
   }
 }
 
-absl::StatusOr<uint64_t> delete_stored_secrets(rocksdb::DB* db) {
+absl::StatusOr<uint64_t> delete_stored_environments(rocksdb::DB* db) {
   // The rows come first, so that no crash leaves a job without both its environment and the mark.
-  ASSIGN_OR_RETURN(const uint64_t jobs, mark_rows_with_secrets(db));
+  ASSIGN_OR_RETURN(const uint64_t jobs, mark_rows_with_environments(db));
   const auto rewrite = [db](const rocksdb::Slice& key, std::string_view bytes) -> absl::Status {
     std::shared_ptr<const Step> wide_step;
     ASSIGN_OR_RETURN(const auto body, read_body(bytes, &wide_step));
-    const std::optional<JobBody> rest = without_secrets(*body);
+    const std::optional<JobBody> rest = without_environment(*body);
     if (!rest) return absl::OkStatus();
     return as_data_loss(db->Put({}, key, encode_body(departed_of(bytes), *rest, wide_step)));
   };

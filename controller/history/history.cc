@@ -99,7 +99,7 @@ void History::fail(const absl::Status& status) {
 
 void History::add(Index index, std::vector<Job> jobs) {
   if (jobs.empty() || broken_ || index <= store_->written()) return;
-  if (options_.environments != Environments::kKeep) delete_secrets(&jobs);
+  if (options_.environments != Environments::kKeep) delete_environments(&jobs);
   Added added;
   added.index = index;
   added.rows.reserve(jobs.size());

@@ -45,25 +45,30 @@ class RetentionTest : public testing::Test {
   std::unique_ptr<Store> store_;
 };
 
-TEST_F(RetentionTest, AllVariablesButSecretsAreArchived) {
+TEST_F(RetentionTest, OnlyTheVariablesOfTheRequestAreArchived) {
   const std::vector<std::string> env = {"CLOUD_KEY=secret", "SLURM_JWT=secret", "SLURM_NTASKS=2",
-                                        "XCE_SHEET_ROWS=password", "SAMPLE=liver"};
+                                        "XCE_SHEET_ROWS=rows"};
   std::vector<Job> jobs = {with_body(ended_job(1), {"script", {"a"}, env}), ended_job(2),
                            ended_job(3)};
   jobs[1].spec.body = jobs[0].spec.body;
-  delete_secrets(&jobs);
+  delete_environments(&jobs);
   EXPECT_THAT(jobs[0].spec.body->env.list(),
-              testing::ElementsAre("SLURM_NTASKS=2", "XCE_SHEET_ROWS=password", "SAMPLE=liver",
-                                   testing::MatchesRegex(
-                                       "XCE_DELETED_VARIABLES=CLOUD_KEY:[0-9a-f]{1,4},SLURM_JWT")));
-  EXPECT_FALSE(without_secrets(*jobs[0].spec.body).has_value());
+              testing::ElementsAre("SLURM_NTASKS=2", "XCE_SHEET_ROWS=rows"));
   EXPECT_EQ(jobs[0].spec.body->script, "script");
   EXPECT_EQ(jobs[1].spec.body, jobs[0].spec.body);
   EXPECT_EQ(jobs[1].deleted, DeletedPart::kEnvironment);
   EXPECT_EQ(jobs[2].deleted, DeletedPart::kNothing);
 }
 
-TEST_F(RetentionTest, APurgeLeavesNoStoredSecretInAnyFile) {
+TEST_F(RetentionTest, TheNamesOfTheVariablesThatAScriptUsesAreArchived) {
+  const std::vector<std::string> env = {"SAMPLE=liver", "LANE=2", "AMPLE=1", "HOME=/home/ann"};
+  const JobBody kept = without_environment({"cat $HOME/${SAMPLE}.fq", {"$LANE"}, env}).value();
+  EXPECT_THAT(kept.env.list(), testing::ElementsAre(testing::MatchesRegex(
+                                   "XCE_NAMED_VARIABLES=LANE:[0-9a-f]{1,4},SAMPLE:[0-9a-f]{1,4}")));
+  EXPECT_FALSE(without_environment(kept).has_value());
+}
+
+TEST_F(RetentionTest, APurgeLeavesNoStoredEnvironmentInAnyFile) {
   const std::string secret = noise(64);
   const std::vector<std::string> env = {"KEY=" + secret};
   open();
@@ -77,8 +82,7 @@ TEST_F(RetentionTest, APurgeLeavesNoStoredSecretInAnyFile) {
   ASSERT_EQ(page.jobs.size(), 2U);
   EXPECT_EQ(page.jobs[0].deleted, DeletedPart::kEnvironment);
   EXPECT_EQ(page.jobs[0].spec.body->script, "script");
-  EXPECT_THAT(page.jobs[0].spec.body->env.list(),
-              testing::ElementsAre(testing::StartsWith("XCE_DELETED_VARIABLES=KEY:")));
+  EXPECT_TRUE(page.jobs[0].spec.body->env.empty());
   EXPECT_EQ(page.jobs[1].deleted, DeletedPart::kNothing);
   store_.reset();
   for (const auto& file : std::filesystem::directory_iterator(dir_ / "history")) {

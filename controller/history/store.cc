@@ -373,11 +373,11 @@ absl::Status Store::write(const std::vector<Row>& rows, Index upto) {
 
 absl::Status Store::purge_environments() {
   const std::lock_guard<std::mutex> lock(write_mutex_);
-  const absl::StatusOr<uint64_t> jobs = delete_stored_secrets(db_.get());
+  const absl::StatusOr<uint64_t> jobs = delete_stored_environments(db_.get());
   if (!jobs.ok()) return failed("purge", std::string(jobs.status().message()));
   bodies_.clear();
   RETURN_IF_ERROR(check_reads());
-  spdlog::info("deleted the secret variables of {} jobs from the history", *jobs);
+  spdlog::info("deleted the environments of {} jobs from the history", *jobs);
   return absl::OkStatus();
 }
 

@@ -24,11 +24,10 @@ constexpr int kFailuresPerStage = 5;  // in each round
 constexpr milliseconds kLimit{180000};
 constexpr char kMarker[] = "REPAIR=in-progress";
 
-// Records each run, and whether its input and the submitter's variable were there.
+// Records each run, and whether its input was there.
 constexpr char kStageScript[] = R"(#!/bin/sh
 own=$1.$XCE_ROW_SAMPLE
 [ "$1" = 0 ] || [ -e "done.$(($1 - 1)).$XCE_ROW_SAMPLE" ] || own=without-input
-env | grep -q =hg38 || own=without-variable
 echo "$own" >> runs
 [ ! -e "broken.$own" ] && : > "done.$own"
 )";
@@ -39,11 +38,10 @@ class Pipeline : public ClusterTest {
   static std::string task(int stage, int sample) { return absl::StrCat(stage, ".s", sample); }
 
   Finished xce(const std::vector<std::string>& args, const std::string& masters = "") const {
-    return run(
-        "cli/xce", args,
-        {"XCE_MASTERS=" + (masters.empty() ? cluster_->masters() : masters), "NO_COLOR=1",
-         "XDG_RUNTIME_DIR=", "XCE_TAGS=" + tags_, tags_.empty() ? "GENOME=mm10" : "GENOME=hg38"},
-        "", kLimit);
+    return run("cli/xce", args,
+               {"XCE_MASTERS=" + (masters.empty() ? cluster_->masters() : masters), "NO_COLOR=1",
+                "XDG_RUNTIME_DIR=", "XCE_TAGS=" + tags_},
+               "", kLimit);
   }
   std::string submit(std::vector<std::string> args) const {
     args.insert(args.begin(), {"submit", "--quiet", "-D", cluster_->dir(), "-o", "/dev/null"});

@@ -160,6 +160,9 @@ void finish_requeue_plan(const requeue::Unit& unit, ChangePlan* plan, bool* is_o
   }
   *is_outdated = plan->preview.omitted == 0 && repeated != unit.finished;
   plan->preview.effects = std::move(effects);
+  if (unit.without_environment != 0) {
+    plan->notices.push_back(code::kRequeueUsesOwnEnvironment(unit.without_environment));
+  }
 }
 
 int plan_requeue(xcecli_ctx_t ctx, const JobsChange& change, ChangePlan* plan, bool* is_outdated) {
@@ -188,7 +191,7 @@ int plan_requeue(xcecli_ctx_t ctx, const JobsChange& change, ChangePlan* plan, b
     }
     // The log should not hold an environment that nothing needs.
     plan->control.environment =
-        unit->without_secrets != 0 ? change.control.environment : std::vector<std::string>();
+        unit->without_environment != 0 ? change.control.environment : std::vector<std::string>();
     if (rc = read_preview(ctx, plan); rc < 0) return rc;
     bool has_refusal = false;
     for (JobEffect& one : plan->preview.effects) {
@@ -322,7 +325,7 @@ int drop_replaced_jobs(xcecli_ctx_t ctx, std::vector<Job>* records) {
 
 int plan_change(xcecli_ctx_t ctx, const JobsChange& change, ChangePlan* out) {
   for (int plans = 0; plans < kMaxPlans; ++plans) {
-    *out = {change.control, {}};
+    *out = {change.control, {}, {}};
     if (!is_requeue(change.control)) return plan_control(ctx, change, out);
     bool is_outdated = false;
     const int rc = plan_requeue(ctx, change, out, &is_outdated);

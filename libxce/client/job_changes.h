@@ -31,6 +31,7 @@ struct JobsChange {
 struct ChangePlan {
   JobControl control;
   ChangePreview preview;  // also of the jobs that the control leaves out
+  std::vector<CodedText> notices;
 };
 
 // The records that the change selects, including archived ones.

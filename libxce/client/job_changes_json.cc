@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <string>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "libxce/client/job_changes.h"
@@ -80,11 +81,12 @@ int change_jobs_json(xcecli_ctx_t ctx, const JsonRequest& request, bool is_dry_r
     if (result.count != 0) answer->applied = plan.control;
     for (const JobEffect& one : plan.preview.effects) {
       const bool is_left_out = one.effect == xce::Effect::kRefused && result.message.empty();
-      if (is_left_out && answer->notices.size() < kMaxRefusalsShown)
-        answer->notices.push_back(one.message);
+      if (is_left_out && plan.notices.size() < kMaxRefusalsShown)
+        plan.notices.push_back(one.message);
     }
-    answer->notices.push_back(result.message);
+    plan.notices.push_back(result.message);
   }
+  answer->notices = std::move(plan.notices);
   return 0;
 }
 

@@ -41,7 +41,7 @@ TEST(ParseSubmission, AcceptsTheValuesOfEveryClient) {
   EXPECT_EQ(of_option("gpus", 0), "{}");
   EXPECT_EQ(of_option("gpus", "h100:2"), R"({"gres":{"gpu:h100":2}})");
   EXPECT_EQ(of_option("no_hold", false), R"({"hold":true})");
-  EXPECT_EQ(of_option("env", {"A=1", "B=2"}), R"({"env":["A=1","B=2"]})");
+  EXPECT_EQ(of_option("env", {"A=1", "B=2"}), R"({"env":["A=1","B=2","XCE_GIVEN_VARIABLES=A,B"]})");
 }
 
 TEST(ParseSubmission, OptionsOverrideXceLines) {

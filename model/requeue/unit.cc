@@ -264,7 +264,7 @@ absl::StatusOr<Unit> UnitFinder::find(bool by_filter) {
                               record.start_ms == 0 && follows_unit(tasks_.at(id));
     (selected_.count(id) != 0 && !only_follows ? unit.selected : unit.downstream).push_back(id);
     unit.finished += is_ended(record.state) ? 1 : 0;
-    unit.without_secrets += record.deleted == DeletedPart::kEnvironment ? 1 : 0;
+    unit.without_environment += record.deleted == DeletedPart::kEnvironment ? 1 : 0;
   }
   for (const auto& [record, id] : waiting_) unit.downstream.push_back(id);
   std::sort(unit.downstream.begin(), unit.downstream.end());

@@ -21,8 +21,8 @@ struct Unit {
   // The dependents that run again, and one task of each record that already waits for the unit.
   std::vector<JobId> downstream;
   std::vector<JobEffect> left_out;
-  uint64_t finished = 0;         // how many jobs of the unit have ended
-  uint64_t without_secrets = 0;  // and how many have lost their secrets in the history
+  uint64_t finished = 0;             // how many jobs of the unit have ended
+  uint64_t without_environment = 0;  // and how many have lost their environment in the history
 };
 
 class UnitFinder {

@@ -354,7 +354,9 @@ int show_body(cli::Session& session, const Question& question, bool script) {
         "cannot get the job's details",
         [id](xcecli_ctx_t ctx, client::JobPage* to) { return client::job(ctx, id, to); });
     if (!page.ok()) return complain(kCall, page.status());
-    if (!page->jobs.empty() && page->jobs[0].deleted == DeletedPart::kBody) {
+    if (const DeletedPart deleted =
+            page->jobs.empty() ? DeletedPart::kNothing : page->jobs[0].deleted;
+        deleted == DeletedPart::kBody || (deleted == DeletedPart::kEnvironment && !script)) {
       code = complain(absl::StrCat("the history has deleted the ",
                                    script ? "script" : "environment", " of job ", id));
       continue;

@@ -18,6 +18,7 @@
 #include "model/codes/coded_status.h"
 #include "model/codes/mistakes.h"
 #include "model/tags/tags.h"
+#include "model/text/given_variables.h"
 #include "model/text/variable_list.h"
 #include "model/tunnel/login.h"
 #include "submission/inheritance/default_variables.h"
@@ -39,9 +40,10 @@ uint16_t own_umask() {
   return static_cast<uint16_t>(mask);
 }
 
-// The jobs that a job submits get its tags from the controllers.
+// The jobs that a job submits get its tags from the controllers, and have their own --env.
 bool describes_submission(const char* entry) {
-  return absl::StartsWith(entry, absl::StrCat(kTagsVariable, "="));
+  return absl::StartsWith(entry, absl::StrCat(kTagsVariable, "=")) ||
+         absl::StartsWith(entry, cli::kGivenVariables);
 }
 
 }  // namespace

@@ -23,10 +23,10 @@
 #include "model/container/container_options.h"
 #include "model/fit/parts.h"
 #include "model/tags/tags.h"
+#include "model/text/given_variables.h"
 #include "model/text/gpu_fraction.h"
 #include "model/text/list_limits.h"
 #include "model/text/recovery_options.h"
-#include "model/text/variable_list.h"
 #include "model/text/when.h"
 #include "model/types/command.h"
 #include "model/types/host_choice.h"
@@ -742,10 +742,10 @@ void Submission::set_default_name(const std::string& name) {
 absl::Status Submission::set_environment(const SubmitOptions& options,
                                          std::vector<std::string> inherited) {
   if (options.is_on("--export-none")) inherited.clear();
-  VariableList all(std::move(inherited));
+  std::vector<std::string> given;
   for (const std::string& text : options.texts("--env")) {
     if (text.find('=') != std::string::npos) {
-      all.put(text);
+      given.push_back(text);
       continue;
     }
     const char* value = std::getenv(text.c_str());
@@ -753,9 +753,9 @@ absl::Status Submission::set_environment(const SubmitOptions& options,
       return absl::InvalidArgumentError(
           absl::StrCat("--env ", text, ": the variable is not set; use ", text, "=VALUE"));
     }
-    all.put(text + "=" + value);
+    given.push_back(text + "=" + value);
   }
-  body_.env = std::move(all).take();
+  body_.env = with_given_variables(std::move(inherited), given);
   return absl::OkStatus();
 }
 

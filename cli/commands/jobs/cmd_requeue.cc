@@ -167,6 +167,9 @@ absl::Status report_left_out(const client::ChangePlan& plan, bool quiet) {
     }
   }
   if (more != 0 && !quiet) complain(absl::StrCat("not requeued: ", more, " more"));
+  for (const CodedText& notice : quiet ? std::vector<CodedText>() : plan.notices) {
+    complain(notice.text());
+  }
   return first;
 }
 

@@ -200,10 +200,11 @@ TEST(SubmitOptions, Environment) {
   Submission holder;
   ASSERT_TRUE(holder.set_environment(parse({"--env", "B=3", "--env", "C=a b,c"}), here).ok());
   const JobSpec spec = *holder.spec();
-  ASSERT_EQ(spec.body->env.size(), 3u);
+  ASSERT_EQ(spec.body->env.size(), 4u);
   EXPECT_EQ(spec.body->env[0], "A=1");
   EXPECT_EQ(spec.body->env[1], "B=3");
   EXPECT_EQ(spec.body->env[2], "C=a b,c");
+  EXPECT_EQ(spec.body->env[3], "XCE_GIVEN_VARIABLES=B,C");
   Submission none;
   ASSERT_TRUE(none.set_environment(parse({"--export-none"}), here).ok());
   EXPECT_EQ(none.spec()->body->env.size(), 0u);

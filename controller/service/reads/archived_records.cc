@@ -9,13 +9,16 @@
 #include "controller/state/operations/commands/control.h"
 #include "model/codes/requeues.h"
 #include "model/codes/service.h"
-#include "model/requeue/archived_bodies.h"
 #include "model/types/size.h"
 
 namespace xce::service {
 namespace {
 
 constexpr size_t kMaxArchivedBytes = size_t{5} << 19;  // leaves room in a command for the rest
+
+bool is_same_body(const JobBody& a, const JobBody& b) {
+  return &a == &b || (a.script == b.script && a.args == b.args && a.env == b.env);
+}
 
 class ArchivedSearch : public std::enable_shared_from_this<ArchivedSearch> {
  public:
@@ -65,9 +68,10 @@ class ArchivedSearch : public std::enable_shared_from_this<ArchivedSearch> {
     const JobBody* const body = job.spec.body.get();
     if (body == nullptr || (body->script.empty() && body->args.empty())) {
       job.deleted = DeletedPart::kBody;
+    } else if (last_body_ != nullptr && is_same_body(*last_body_, *body)) {
       job.spec.body = nullptr;
     } else {
-      job.spec.body = bodies_.pack(job.spec.body);
+      last_body_ = job.spec.body;
     }
     bytes_ += encoded_bytes(job, /*full=*/true);
     records.push_back(std::move(job));
@@ -77,7 +81,7 @@ class ArchivedSearch : public std::enable_shared_from_this<ArchivedSearch> {
   Request request_;
   const ArchivedDone done_;
   history::Query query_;
-  requeue::ArchivedBodies bodies_;
+  std::shared_ptr<const JobBody> last_body_;
   size_t bytes_ = 0;
 };
 

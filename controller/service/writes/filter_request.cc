@@ -10,7 +10,6 @@
 
 #include "controller/state/operations/commands/control.h"
 #include "controller/state/operations/jobs/admission/queue_memory.h"
-#include "model/requeue/archived_bodies.h"
 #include "model/types/size.h"
 #include "model/wire/codec.h"
 
@@ -49,10 +48,11 @@ class JobsToJudge {
   }
 
   bool add_archived(const std::vector<Job>& records) {
-    requeue::ArchivedBodies bodies;
+    std::shared_ptr<const JobBody> body;
     return std::all_of(records.begin(), records.end(), [&](Job job) {
-      job.spec.body = bodies.unpack(job.spec.body);
-      return job.deleted == DeletedPart::kBody || job.spec.body == nullptr || add_record(job);
+      if (job.spec.body != nullptr) body = job.spec.body;
+      job.spec.body = body;
+      return job.deleted == DeletedPart::kBody || add_record(job);
     });
   }
 

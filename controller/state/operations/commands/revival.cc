@@ -2,40 +2,50 @@
 // current job instead.
 #include "controller/state/operations/commands/revival.h"
 
-#include <algorithm>
 #include <iterator>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "absl/strings/str_join.h"
 #include "controller/state/operations/commands/control_request.h"
 #include "model/codes/requeues.h"
-#include "model/requeue/archived_bodies.h"
-#include "model/requeue/secrets.h"
+#include "model/text/given_variables.h"
 #include "model/text/variable_list.h"
+#include "model/types/size.h"
+#include "submission/inheritance/named_variables.h"
 
 namespace xce::state {
 namespace {
 
-// Gives the job the secrets that the history has deleted. Another user's never reach it.
-CodedText restore_environment(const Identity& who, const JobControl& control, Job* job) {
-  constexpr size_t kMaxNamesTold = 10;
+constexpr size_t kMaxRestoredBytes = size_t{64} << 20;  // with a copy of the environment per script
+
+// The caller's variables, then what the history has kept. A variable that the job was given is
+// never taken from the caller's environment, and one that it names only if it has the same value.
+CodedText restore_environment(const JobControl& control, Job* job) {
   const JobBody& kept = *job->spec.body;
-  const bool is_owner = who.user == job->spec.user;
-  requeue::RestoredEnvironment restored =
-      is_owner ? requeue::restore_secrets(kept.env, control.variables, control.environment)
-               : requeue::restore_secrets(kept.env, {}, {});
-  if (restored.missing.empty()) {
-    job->spec.body =
-        std::make_shared<const JobBody>(JobBody{kept.script, kept.args, std::move(restored.env)});
-    return {};
+  const cli::VariableList given_again(control.variables);
+  cli::VariableList all(control.environment);
+  std::set<std::string> needed = cli::given_variables(kept.env.list());
+  for (const std::string& entry : kept.env.list()) {
+    if (!absl::StartsWith(entry, kNamedVariables)) {
+      all.put(entry);
+      continue;
+    }
+    const std::vector<std::string> changed = changed_variables(entry, control.environment);
+    needed.insert(changed.begin(), changed.end());
   }
-  const std::string label = controls::label(controls::all_of(*job));
-  if (!is_owner) return code::kRequeueEnvironmentDeleted(label, job->spec.user);
-  restored.missing.resize(std::min(restored.missing.size(), kMaxNamesTold));
-  return code::kRequeueVariableDeleted(label, absl::StrJoin(restored.missing, ", "));
+  for (const std::string& name : needed) {
+    const std::string* const entry = given_again.find(name);
+    if (entry == nullptr) {
+      return code::kRequeueVariableDeleted(controls::label(controls::all_of(*job)), name);
+    }
+    all.put(*entry);
+  }
+  job->spec.body =
+      std::make_shared<const JobBody>(JobBody{kept.script, kept.args, std::move(all).take()});
+  return {};
 }
 
 // What has happened to the finished jobs in the state since this one left it.
@@ -62,14 +72,14 @@ ArchivedJobs::ArchivedJobs(const Tables& tables, const Identity& who, const JobC
   // are gone, one of these may have run and left again since.
   const auto& ended = tables.jobs.ended();
   if (!ended.empty() && ended.begin()->first > control.archived_index) return;
-  requeue::ArchivedBodies bodies;
   std::shared_ptr<const JobBody> body;
-  std::shared_ptr<const JobBody> restored;  // `body` with its secrets
-  std::string restored_for;                 // the owner
+  std::shared_ptr<const JobBody> restored;  // `body` with an environment
+  size_t restored_bytes = 0;
   for (const Job& archived : control.archived) {
     tables.count_progress();
-    if (auto own = bodies.unpack(archived.spec.body); own != body) {
-      body = std::move(own);
+    const JobBody* const own = archived.spec.body.get();
+    if (own != nullptr && !(own->script.empty() && own->args.empty())) {
+      body = archived.spec.body;
       restored = nullptr;
     }
     if (archived.spec.step || !is_ended(archived.state) || overlaps_state(tables.jobs, archived) ||
@@ -79,18 +89,19 @@ ArchivedJobs::ArchivedJobs(const Tables& tables, const Identity& who, const JobC
     Record record{archived, {}};
     Job& job = record.job;
     job.spec.body = body;
-    if (bodies.is_too_large()) {
-      record.obstacle = code::kRequeueArchiveTooLarge(requeue::ArchivedBodies::kMaxBytes);
-    } else if (body == nullptr || job.deleted == DeletedPart::kBody) {
-      record.obstacle = code::kRequeueBodyDeleted(controls::label(controls::all_of(job)));
-    } else if (job.deleted == DeletedPart::kEnvironment && restored != nullptr &&
-               job.spec.user == restored_for) {
+    const std::string label = controls::label(controls::all_of(job));
+    if (body == nullptr || job.deleted == DeletedPart::kBody) {
+      record.obstacle = code::kRequeueBodyDeleted(label);
+    } else if (job.deleted == DeletedPart::kEnvironment && who.user != job.spec.user) {
+      record.obstacle = code::kRequeueEnvironmentDeleted(label, job.spec.user);
+    } else if (job.deleted == DeletedPart::kEnvironment && restored != nullptr) {
       job.spec.body = restored;
+    } else if (job.deleted == DeletedPart::kEnvironment && restored_bytes > kMaxRestoredBytes) {
+      record.obstacle = code::kRequeueArchiveTooLarge(kMaxRestoredBytes);
     } else if (job.deleted == DeletedPart::kEnvironment) {
-      record.obstacle = restore_environment(who, control, &job);
-      restored = record.obstacle.empty() ? job.spec.body : nullptr;
-      restored_for = job.spec.user;
-      bodies.count(job.spec.body->env);
+      record.obstacle = restore_environment(control, &job);
+      if (record.obstacle.empty()) restored = job.spec.body;
+      restored_bytes += encoded_bytes(*job.spec.body);
     }
     catch_up(tables, &job);
     records_.emplace(archived.id, std::move(record));
@@ -126,9 +137,7 @@ std::shared_ptr<const JobBody> changed_body(const JobBody& body, const JobContro
     changed.args.insert(changed.args.end(), control.args.begin(), control.args.end());
   }
   if (!control.variables.empty()) {
-    cli::VariableList all(body.env.list());
-    for (const std::string& entry : control.variables) all.put(entry);
-    changed.env = std::move(all).take();
+    changed.env = cli::with_given_variables(body.env.list(), control.variables);
   }
   return std::make_shared<const JobBody>(std::move(changed));
 }

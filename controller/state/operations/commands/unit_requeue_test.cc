@@ -2,7 +2,7 @@
 #include "controller/state/tables/tables.h"
 #include "controller/state/testing/state_testutil.h"
 #include "model/codes/requeues.h"
-#include "model/requeue/secrets.h"
+#include "submission/inheritance/named_variables.h"
 
 namespace xce::state {
 namespace {
@@ -143,21 +143,37 @@ TEST_F(UnitRequeue, AnArchivedJobReturnsUnderItsOwnIdAndOnlyOnce) {
   EXPECT_EQ(c.says(alice(), requeue), "STALE: ");
 }
 
-TEST_F(UnitRequeue, AnArchivedJobKeepsItsVariablesAndGetsOnlyItsSecretsFromItsOwner) {
-  using Texts = std::vector<std::string>;
+TEST_F(UnitRequeue, OnlyTheOwnerReplacesADeletedEnvironment) {
   c.run(alice(), a_job());
   c.control(alice(), JobAction::kKill, {1});
   JobControl requeue = archive_first_job();
-  const Texts kept = {"SAMPLE=liver", requeue::deleted_variables_entry({"CLOUD_KEY=old"})};
   requeue.archived.at(0).deleted = DeletedPart::kEnvironment;
-  requeue.archived.at(0).spec.body = std::make_shared<const JobBody>(JobBody{"", {"true"}, kept});
-  requeue.environment = {"SAMPLE=brain", "OTHER=1", "CLOUD_KEY=new"};
-  EXPECT_TRUE(dry_run(&requeue).effects.at(0).message.is(code::kRequeueVariableDeleted));
-  requeue.environment.back() = "CLOUD_KEY=old";
+  requeue.environment = {"HOME=/now"};
   EXPECT_TRUE(dry_run(&requeue, root()).effects.at(0).message.is(code::kRequeueEnvironmentDeleted));
   dry_run(&requeue);
   EXPECT_EQ(c.says(alice(), requeue), "ok: job 1 PENDING");
-  EXPECT_EQ(c.job(1).spec.body->env.list(), (Texts{"SAMPLE=liver", "CLOUD_KEY=old"}));
+  EXPECT_EQ(c.job(1).spec.body->env.list(), requeue.environment);
+}
+
+TEST_F(UnitRequeue, AnArchivedJobDoesNotRunWithAnotherValueOfAVariableThatItNames) {
+  c.run(alice(), a_job());
+  c.control(alice(), JobAction::kKill, {1});
+  JobControl requeue = archive_first_job();
+  const std::string script = "#!/bin/sh\ncat $SAMPLE.fq";
+  const std::vector<std::string> kept = {named_variables_entry(script, {}, {"SAMPLE=liver"})};
+  requeue.archived.at(0).deleted = DeletedPart::kEnvironment;
+  requeue.archived.at(0).spec.body = std::make_shared<const JobBody>(JobBody{script, {}, kept});
+  for (const char* const entry : {"OTHER=liver", "SAMPLE=brain"}) {
+    requeue.environment = {entry};
+    EXPECT_TRUE(dry_run(&requeue).effects.at(0).message.is(code::kRequeueVariableDeleted)) << entry;
+  }
+  requeue.variables = {"SAMPLE=lung"};
+  EXPECT_EQ(dry_run(&requeue).effects.at(0).effect, Effect::kRepeated);
+  requeue.variables.clear();
+  requeue.environment = {"SAMPLE=liver"};
+  dry_run(&requeue);
+  EXPECT_EQ(c.says(alice(), requeue), "ok: job 1 PENDING");
+  EXPECT_EQ(c.job(1).spec.body->env.list(), requeue.environment);
 }
 
 }  // namespace
