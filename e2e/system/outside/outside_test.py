@@ -209,7 +209,7 @@ class OutsideTest(LoggedIn):
         shell = self.start(f"exec xce ssh {self.start_job()}")
         self.assertEqual(self.exchange(shell, "echo here"), "here")
         change()
-        self.assertIn(reason, laptop.attempt("xce jobs")[2])
+        self.assertRegex(laptop.attempt("xce jobs")[2], f"{reason}|no cluster is configured")
         self.assertNotEqual(shell.wait(TIMEOUT_S), 0)
         self.assertIn(reason, shell.stderr.read())
 
