@@ -91,8 +91,9 @@ void Books::apply_rates(const CapacityRates& rates, LedgerTime time, int64_t sig
     Tally& tally = tally_of(key);
     for (size_t part = 0; part < parts.size(); ++part) {
       if (parts[part] == 0) continue;
-      change_rate_at(tally[report::kCapacityPartNames[as_unknown ? report::kUnknown : part]], time,
-                     parts[part] * static_cast<uint64_t>(sign));
+      change_rate_at(
+          tally[report::kCapacityPartNames[as_unknown ? size_t{report::kUnknown} : part]], time,
+          parts[part] * static_cast<uint64_t>(sign));
     }
   }
 }
