@@ -162,7 +162,7 @@ class StoppedStepTest(VerdictCase):
 
     def test_a_step_without_tasks_pauses_past_the_limit_while_its_worker_is_silent(self) -> None:
         step = "xce run --job $XCE_JOB_ID --host n2 -- sh -c 'echo $$ > step; exec sleep 1000'"
-        job_id = self.submit("--hosts n1,n2 --nodes 2 --time 15s", f"{step} & {UNTIL_GO}")
+        self.submit("--hosts n1,n2 --nodes 2 --time 15s", f"{step} & {UNTIL_GO}")
         stat = f"/proc/{pid_in('step')[0]}/stat"
         self.faults.pause_worker("n2")
         wait_for("the step is paused", lambda: ") T " in text_of(stat))
