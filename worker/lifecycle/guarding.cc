@@ -9,6 +9,7 @@ namespace xce::worker {
 namespace {
 
 constexpr int64_t kGuardLookMs = 1000;  // between two looks at the lease
+constexpr int64_t kNoLease = -1;
 
 class Guard {
  public:
@@ -18,12 +19,12 @@ class Guard {
   // Pauses the job at each expiry, in case the shepherd is stopped or waits for a disk. The shepherd
   // gets SIGHUP, and resumes the job once the lease is renewed. Returns the time until the next call.
   int64_t keep_leases() {
-    if (const std::optional<Lease> lease = shepherd_->read_lease()) lease_ = lease;
-    if (!lease_) return kShepherdFirstMs;
-    const int64_t expiry_ms = lease_->expiry_ms(spec_.short_lease_ms());
-    const int64_t left_ms = expiry_ms + kShepherdFirstMs - clocks_->boot_ms();
+    if (const std::optional<Lease> lease = shepherd_->read_lease())
+      expiry_ms_ = lease->expiry_ms(spec_.short_lease_ms());
+    if (expiry_ms_ == kNoLease) return kShepherdFirstMs;
+    const int64_t left_ms = expiry_ms_ + kShepherdFirstMs - clocks_->boot_ms();
     if (left_ms > 0) return std::min(left_ms, kGuardLookMs);
-    if (std::exchange(paused_for_ms_, expiry_ms) != expiry_ms) {
+    if (std::exchange(paused_for_ms_, expiry_ms_) != expiry_ms_) {
       shepherd_->signal_job(kSigStop);
       shepherd_->signal_shepherd(GuardedShepherd::Signal::kHangup);
     }
@@ -34,8 +35,8 @@ class Guard {
   const ShepherdSpec& spec_;
   GuardedShepherd* const shepherd_;
   const Clocks* const clocks_;
-  std::optional<Lease> lease_;  // as last read
-  int64_t paused_for_ms_ = -1;  // the last expiry
+  int64_t expiry_ms_ = kNoLease;  // of the lease as last read
+  int64_t paused_for_ms_ = -1;    // the last expiry
 };
 
 }  // namespace
