@@ -175,7 +175,7 @@ TEST_F(MemoryRules, TheMaximumPerCpuCapsTheShareOfAHostButNeverRaisesIt) {
   join_host("lean", 8, 4000);
   EXPECT_EQ(memory_of(in_queue("small")), Memory(0, 0, false));
   join_host("fat", 4, 8000);
-  EXPECT_EQ(memory_of(in_queue("small")), Memory(1000, 0, false));
+  EXPECT_EQ(memory_of(in_queue("small")), Memory(500, 0, false)) << "as much as on the lean host";
   EXPECT_EQ(memory_of(in_queue("small", 8)), Memory(0, 0, false)) << "it fits only the lean host";
   EXPECT_EQ(memory_of(in_queue("gpu")), Memory(0, 0, false));
 }

@@ -23,8 +23,9 @@ void set_memory_rules(bool is_soft, bool is_ignored, JobSpec& spec) {
   spec.options = std::move(options);
 }
 
-// For a job without parts: its queue's maximum per CPU, if it names no memory and a host on which it
-// could run would give it more. Otherwise 0, because the maximum could be more than the hosts have.
+// The memory per CPU that a job without parts must request, because it names none and a host on
+// which it could run would give it more than its queue's maximum. Otherwise 0. The amount is at most
+// the smallest share of those hosts, so that the job still fits on each.
 uint32_t needed_cap_mb(const Tables& tables, const JobSpec& spec) {
   const auto found = tables.queues.find(spec.queue);
   if (found == tables.queues.end() || names_memory(spec)) return 0;
@@ -34,15 +35,20 @@ uint32_t needed_cap_mb(const Tables& tables, const JobSpec& spec) {
   if (!choice.ok()) return 0;
   HostSearch search(tables, *choice, spec);
   bool exceeds = false;
+  uint64_t cap_mb = queue.max_memory_per_cpu_mb;
   each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
     const uint64_t per_cpu_mb = host.memory_per_cpu_mb != 0
                                     ? host.memory_per_cpu_mb
                                     : host.memory_mb / std::max(host.cpus, 1U);
-    exceeds = per_cpu_mb > queue.max_memory_per_cpu_mb && search.allows(host) &&
-              search.room_on(host) != 0;
-    return exceeds ? Look::kDone : Look::kUnsuitable;
+    const bool is_above = per_cpu_mb > queue.max_memory_per_cpu_mb;
+    const bool matters = is_above ? !exceeds : per_cpu_mb != 0 && per_cpu_mb < cap_mb;
+    if (matters && search.allows(host) && search.room_on(host) != 0) {
+      exceeds = exceeds || is_above;
+      cap_mb = std::min(cap_mb, per_cpu_mb);
+    }
+    return Look::kUnsuitable;
   });
-  return exceeds || tables.work.is_spent() ? queue.max_memory_per_cpu_mb : 0;
+  return exceeds || tables.work.is_spent() ? static_cast<uint32_t>(cap_mb) : 0;
 }
 
 bool names_memory(const JobPart& part) {
