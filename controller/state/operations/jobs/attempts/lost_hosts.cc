@@ -193,11 +193,15 @@ void end_overdue(ApplyContext& context, Job& job) {
   end_script(context, job, {JobState::kTimeout, Why::kTimeLimit, context.now_ms, reason});
 }
 
-// Whether the job is being stopped for this host, and nothing is gained by waiting for it.
-bool ends_with_host(const Tables& tables, const Job& job, const Host& host) {
-  return tables.follows(rule::kHostsSetDown) && job.reason.is(code::kBeingKilledHostLost) &&
-         job.attempts->lost_host == host.attrs.name && !job.spec.requeue &&
+// Whether nothing is gained by waiting for the silent host of a job that is being stopped.
+bool ends_without_proof(const Tables& tables, const Job& job) {
+  return tables.follows(rule::kHostsSetDown) && !job.spec.requeue &&
          !tables.requeue_wanted.contains(job.id) && !is_completing(job);
+}
+
+bool ends_with_host(const Tables& tables, const Job& job, const Host& host) {
+  return job.reason.is(code::kBeingKilledHostLost) && job.attempts->lost_host == host.attrs.name &&
+         ends_without_proof(tables, job);
 }
 
 void abandon_part(ApplyContext& context, Job& job, Host& host) {
@@ -274,7 +278,7 @@ void set_host_down_for(ApplyContext& context, Job& job, Host& host) {
     stop_steps_with_script(context, job);
   }
   context.unsettled.insert(job.id);
-  if (host.state >= HostState::kUnreachable && ends_with_host(context.tables, job, host))
+  if (host.state >= HostState::kUnreachable && ends_without_proof(context.tables, job))
     abandon_part(context, job, host);
 }
 

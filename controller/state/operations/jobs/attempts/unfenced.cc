@@ -176,17 +176,17 @@ JobId unfenced_namesake(const Tables& tables, const Job& job) {
 
 AwaitedRun unfenced_dependency(const Tables& tables, JobId id) {
   const Job& job = *tables.jobs.find(id);
-  // If it has a predecessor already, a user has released the job from that wait.
-  if (!tables.follows(rule::kDependentsAwaitProof) || job.attempts->predecessor != 0 ||
-      next_remaining(tables, 0) == 0)
-    return {};
+  if (!tables.follows(rule::kDependentsAwaitProof) || next_remaining(tables, 0) == 0) return {};
+  // The job waits for the lowest ID first, so a user has released it up to its predecessor.
+  AwaitedRun lowest;
   for (const Dependency& dependency : job.spec.dependencies) {
     if (dependency.kind == DependencyKind::kAfter || dependency.kind == DependencyKind::kSingleton)
       continue;
-    if (const JobId target = remaining_target(tables, dependency, id); target != 0)
-      return {target, dependency.kind != DependencyKind::kAfterCorr};
+    const JobId target = remaining_target(tables, dependency, id);
+    if (target > job.attempts->predecessor && (lowest.job == 0 || target < lowest.job))
+      lowest = {target, dependency.kind != DependencyKind::kAfterCorr};
   }
-  return {};
+  return lowest;
 }
 
 }  // namespace xce::state

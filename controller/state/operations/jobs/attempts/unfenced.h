@@ -1,7 +1,7 @@
 // Scripts and steps that may still be running on a host, although their job has ended or the
 // controllers have given them up. Each host lists its own in Host::unfenced. While a job has such a
 // run, it is not restarted, and its automatic successors and its dependents wait. These rules apply
-// from cluster version 0.5. PURE.
+// from cluster version 0.5, and to dependents from 0.8. PURE.
 //
 // A run leaves the list when
 //   - its worker reports its end,

@@ -161,6 +161,19 @@ TEST_F(Dependents, WaitForProofThatALostJobHasStoppedUnlessTheyAreReleased) {
   EXPECT_EQ(state_after_dispatch(waits), JobState::kStarting);
 }
 
+TEST_F(Dependents, AReleaseEndsOnlyTheWaitThatTheReasonNames) {
+  const JobId first = start(a_job(), {"n1"}), second = start(a_job(), {"n1"});
+  const JobId id =
+      submit({{DependencyKind::kAfterAny, second}, {DependencyKind::kAfterAny, first}});
+  lose_n1();
+  for (const JobId awaited : {first, second}) {
+    EXPECT_EQ(state_after_dispatch(id), JobState::kHeld);
+    EXPECT_EQ(job(id).attempts->predecessor, awaited);
+    ASSERT_EQ(order(alice(), JobAction::kRelease, id), 0);
+  }
+  EXPECT_EQ(state_after_dispatch(id), JobState::kStarting);
+}
+
 TEST_F(Dependents, WaitForTheStepsOfACompletedJob) {
   const JobId first = start(a_job()), step = start_step(first);
   const JobId second = submit({{DependencyKind::kAfterOk, first}});
@@ -230,6 +243,13 @@ TEST_F(HostSetDown, ItsJobsAreStoppedWithTheirGracePeriodAndLost) {
   EXPECT_EQ(job(once).state, JobState::kLost);
   EXPECT_EQ(job(again).state, JobState::kPending);
   EXPECT_EQ(job(again).attempts->earlier.back().state, JobState::kLost);
+}
+
+TEST_F(HostSetDown, AJobThatIsStoppedForAnotherHostDoesNotWaitForASilentOne) {
+  const JobId id = start(job_with(false), {"n1", "n2"});
+  for (const char* const name : {"n1", "n2"}) silence(name);
+  for (const char* const name : {"n2", "n1"}) set_down(root(), JobAction::kKill, id, name);
+  EXPECT_EQ(job(id).state, JobState::kLost);
 }
 
 TEST_F(HostSetDown, OnlyAJobThatRestartsWaitsForASilentHost) {
