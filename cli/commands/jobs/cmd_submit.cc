@@ -308,12 +308,14 @@ std::string obstacle_to_input(const Context& context, const SubmitCommand& comma
 }
 
 // An empty pipe is no mistake, because many programs pass on one that they never write to.
-absl::Status check_no_input_is_lost(const std::string& obstacle) {
+bool has_unread_input() {
   int bytes = 0;
-  if (obstacle.empty() || ioctl(0, FIONREAD, &bytes) != 0 || bytes <= 0) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat("standard input does not reach a job with ", obstacle,
-                   "; use --input FILE, or add < /dev/null if the job needs no input"));
+  return ioctl(0, FIONREAD, &bytes) == 0 && bytes > 0;
+}
+
+std::string lost_input_text(const std::string& obstacle) {
+  return absl::StrCat("standard input does not reach a job with ", obstacle,
+                      "; use --input FILE, or add < /dev/null if the job needs no input");
 }
 
 // Whether `word` is a program on PATH, and not a file in the current directory.
@@ -347,7 +349,8 @@ absl::StatusOr<int> run_run(Context context, const SubmitCommand& command) {
   if (command.has_tasks() || runs_tasks_of_parts(context, command) ||
       (has_input && obstacle.empty()))
     return run_with_tasks(context, command);
-  RETURN_IF_ERROR(check_no_input_is_lost(obstacle));
+  if (!obstacle.empty() && has_unread_input())
+    return absl::InvalidArgumentError(lost_input_text(obstacle));
   Submission job;
   RETURN_IF_ERROR(prepare(context, command.options, &job, command.job.has_value()));
   ASSIGN_OR_RETURN(const auto spec, job.spec());
@@ -360,8 +363,10 @@ absl::StatusOr<int> run_run(Context context, const SubmitCommand& command) {
   ASSIGN_OR_RETURN(const auto submitted, submit(*session, command, &job));
   remember_interrupt();
   ASSIGN_OR_RETURN(const int code, follow(*session, command, !spec.stderr_path.empty(), submitted));
-  RETURN_IF_ERROR(check_no_input_is_lost(obstacle));  // a slow writer's input has come since
-  return code;
+  if (obstacle.empty() || !has_unread_input()) return code;
+  // A slow writer's input has come since. The exit code of a refusal would deny that the job ran.
+  complain("the job ran without its input: " + lost_input_text(obstacle));
+  return code != 0 ? code : 1;
 }
 
 }  // namespace

@@ -182,7 +182,8 @@ def run_refuses_what_it_would_drop(folder: pathlib.Path) -> None:
     # The input comes only while the job runs.
     wait = "until [ -e {} ]; do sleep 0.1; done".format
     writer, job = f"({wait('runs')}; echo late; touch sent)", f"touch runs; {wait('sent')}"
-    checks.expect_match(folder, f"{writer} | xce run -o out -- sh -c '{job}' 2>&1", lost, 122)
+    ran = f"the job ran without its input: {lost}"
+    checks.expect_match(folder, f"{writer} | xce run -o out -- sh -c '{job}' 2>&1", ran, 1)
 
 
 @case
