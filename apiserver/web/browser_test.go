@@ -112,7 +112,28 @@ func (p *page) shows(selector, text string) {
 	}, 3*time.Minute, 100*time.Millisecond, "%s shows no %q", selector, text)
 }
 
-func (p *page) click(selector string) { p.t.Helper(); p.do(chromedp.Click(selector, chromedp.ByQuery)) }
+// Aims and clicks in one step, because a part of the page that loads later moves the element.
+const clickIfUncovered = `((element) => {
+	if (!element?.getClientRects().length) return false;
+	element.scrollIntoView({ block: "center", inline: "center" });
+	const box = element.getClientRects()[0],
+		clientX = box.x + box.width / 2,
+		clientY = box.y + box.height / 2,
+		hit = document.elementFromPoint(clientX, clientY);
+	if (!element.contains(hit)) return false;
+	element.focus();
+	hit.dispatchEvent(new MouseEvent("click", { bubbles: true, cancelable: true, clientX, clientY }));
+	return true;
+})(document.querySelector(%q))`
+
+// click waits until a mouse could hit the element.
+func (p *page) click(selector string) {
+	p.t.Helper()
+	require.Eventually(p.t, func() bool {
+		var clicked bool
+		return chromedp.Run(p.ctx, chromedp.Evaluate(fmt.Sprintf(clickIfUncovered, selector), &clicked)) == nil && clicked
+	}, 3*time.Minute, 20*time.Millisecond, "%s cannot be clicked", selector)
+}
 
 func awaited(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) }
 
