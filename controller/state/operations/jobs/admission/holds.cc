@@ -83,10 +83,6 @@ void await_predecessor(ApplyContext& context, Job& job, JobId predecessor) {
   apply_holds(context, job);
 }
 
-bool may_still_run(const Tables& tables, JobId job) {
-  return !tables.jobs.steps_of(job).empty() || tables.unfenced.has(job);
-}
-
 void end_waits(ApplyContext& context) {
   Tables& tables = context.tables;
   while (!context.awaited.empty()) {

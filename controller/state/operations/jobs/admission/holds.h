@@ -33,8 +33,6 @@ void await_predecessor(ApplyContext& context, Job& job, JobId predecessor);
 inline bool awaits_lost_steps(const Job& job) {
   return job.attempts->predecessor == job.id && job.spec.recovery->no_kill;
 }
-// Whether a step of the job is alive, or a part of it is unfenced.
-bool may_still_run(const Tables& tables, JobId job);
 // Ends the waits for those of ApplyContext::awaited that cannot run any more. Runs after each command.
 void end_waits(ApplyContext& context);
 

@@ -9,6 +9,7 @@
 #include "controller/state/operations/jobs/admission/holds.h"
 #include "controller/state/operations/jobs/attempts/early_mail.h"
 #include "controller/state/operations/jobs/attempts/reasons.h"
+#include "controller/state/operations/jobs/attempts/unfenced.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/roles.h"

@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/hash.h"
-#include "controller/state/operations/jobs/admission/holds.h"
 #include "controller/state/operations/jobs/attempts/attempt_log.h"
 
 namespace xce::state {
@@ -157,6 +156,10 @@ void settle_fenced_jobs(ApplyContext& context) {
     edit_attempts(fenced, [](AttemptLog& log) { log.unfenced = false; });
     context.touch(fenced);
   }
+}
+
+bool may_still_run(const Tables& tables, JobId job) {
+  return !tables.jobs.steps_of(job).empty() || tables.unfenced.has(job);
 }
 
 JobId unfenced_namesake(const Tables& tables, const Job& job) {

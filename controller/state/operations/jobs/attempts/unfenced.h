@@ -42,6 +42,9 @@ void settle_fenced_jobs(ApplyContext& context);
 // The other job with an unfenced run or a remaining step that a singleton must wait for, or 0.
 JobId unfenced_namesake(const Tables& tables, const Job& job);
 
+// Whether a step of the job is alive, or a part of it is unfenced.
+bool may_still_run(const Tables& tables, JobId job);
+
 struct AwaitedRun {
   JobId job = 0;             // 0: none
   bool by_all_tasks = true;  // false: only by the task with the same index
