@@ -51,7 +51,7 @@ struct CertIdentity {
   // Of a pool's host, or a user for whom it vouches: Instance::key, and a digest of the host's key.
   std::string instance_key = {}, host_key = {};
   std::string serial = {};  // of the authority's certificate in the chain, as in ledger.h
-  // Of a user for whom an API server vouches: the token, whose revocation ends this identity too.
+  // Of a user whom an API server authenticated: the token, whose revocation ends this identity too.
   std::string token_id = {};
   int64_t token_issued_s = 0;
 };
