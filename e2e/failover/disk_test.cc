@@ -345,17 +345,11 @@ TEST_F(Disk, ThatIsSmallFillsUp) {
                           "cp -a \"$0\" \"$0.old\" && " + mount +
                               " && cp -a \"$0.old/.\" \"$0\" && chmod 700 \"$0\" && exec \"$@\"",
                           data(node)});
+  // These come first, because they are refused once the controller reports its shortage.
+  submit(60, "#!/bin/sh\n" + std::string(500000, '#'));
   size_t from = log_size(node);
   ASSERT_TRUE(cluster_->start_controller(node).ok());
-  ASSERT_GE(cluster_->wait_primary(-1, milliseconds(20000)), 0);
   std::string words;
-  Client client(cluster_->masters());
-  const std::string script = "#!/bin/sh\n" + std::string(500000, '#');
-  // The audit log may find the disk full before the replicated log does.
-  for (int i = 0; i < 80 && words.find("Free up space") == std::string::npos; ++i) {
-    submit_script(&client, script);
-    words += said(node, &from);
-  }
   ASSERT_TRUE(wait_until(
       [&] {
         words += said(node, &from);
@@ -364,7 +358,10 @@ TEST_F(Disk, ThatIsSmallFillsUp) {
       milliseconds(10000)))
       << words;
   EXPECT_NE(words.find("No space left", words.find("/log/")), std::string::npos) << words;
-  submit(5);
+  // The other two still commit.
+  Client client(cluster_->masters());
+  const uint64_t id = acknowledged_.begin()->first;
+  EXPECT_EQ(xcecli_jobctrl(client.ctx(), &id, 1, XCE_JOBCTRL_HOLD, 0, false), 1);
   expect_acknowledged();
 }
 
