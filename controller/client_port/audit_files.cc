@@ -102,6 +102,27 @@ int64_t latest_time_ms(int fd) {
   return absl::ParseTime(absl::RFC3339_full, latest, &time, nullptr) ? absl::ToUnixMillis(time) : 0;
 }
 
+// The last whole line of the file, or "".
+std::string last_line(int fd) {
+  const uint64_t size = size_of(fd);
+  std::string last;
+  read_lines(fd, size - std::min<uint64_t>(size, kChunkBytes),
+             [&](std::string_view line) { last = line; });
+  return last;
+}
+
+// Where the first line that equals `wanted` ends, or 0.
+uint64_t end_of_line(int fd, const std::string& wanted) {
+  uint64_t end = 0, found = 0;
+  const auto compare = [&](std::string_view line) {
+    end += line.size();
+    if (found == 0 && line == wanted) found = end;
+  };
+  for (ssize_t at = 0, more = 0; found == 0 && (more = read_lines(fd, at, compare)) > 0;)
+    end = at += more;
+  return found;
+}
+
 // A crash can leave the first line unfinished, or zero bytes in its place.
 bool is_audit_log(int fd) {
   constexpr absl::string_view kStart = R"({"time":")";
@@ -193,7 +214,21 @@ absl::Status AuditFiles::open(AuditPosition* last, int64_t* latest_ms) {
   const UniqueFd previous = open_to_read(main_.name(1));
   if (last->index == 0) *last = last_position(previous.get(), &end);
   *latest_ms = std::max(latest_time_ms(main_.fd.get()), latest_time_ms(previous.get()));
+  finish_keeping();
   return absl::OkStatus();
+}
+
+// After a crash, the last kept line may still be in the file that it came from.
+void AuditFiles::finish_keeping() {
+  std::string kept = last_line(open_to_read(kept_.name(0)).get());
+  if (kept.empty()) kept = last_line(open_to_read(kept_.name(1)).get());
+  for (int age = files_ - 1; age > 0 && !kept.empty(); --age) {
+    const UniqueFd oldest = open_to_read(main_.name(age));
+    if (!oldest.valid()) continue;
+    const uint64_t from = end_of_line(oldest.get(), kept);
+    if (from != 0 && keep_lines_of_others(oldest.get(), from).ok()) unlink(main_.name(age).c_str());
+    return;
+  }
 }
 
 absl::StatusOr<bool> AuditFiles::reopen_if_moved() {
@@ -252,7 +287,7 @@ absl::Status AuditFiles::sync() {
   return fdatasync(main_.fd.get()) == 0 ? absl::OkStatus() : failure("sync", main_.path);
 }
 
-// The kept lines are on the disk before their file is deleted. A crash in between repeats them.
+// The kept lines are on the disk before their file is deleted.
 void AuditFiles::rotate() {
   UniqueFd oldest = open_to_read(main_.name(files_ - 1));
   if (!oldest.valid() && (errno == EMFILE || errno == ENFILE)) return;  // the next line retries
@@ -277,7 +312,7 @@ std::string AuditFiles::largest_user() const {
   return largest == totals.end() ? "" : largest->first;
 }
 
-absl::Status AuditFiles::keep_lines_of_others(int fd) {
+absl::Status AuditFiles::keep_lines_of_others(int fd, uint64_t from) {
   const std::string largest = largest_user();
   kept_.fd = UniqueFd();  // another program may have moved it
   std::string lines;
@@ -285,7 +320,7 @@ absl::Status AuditFiles::keep_lines_of_others(int fd) {
     if (actor_of(line) != largest) lines += line;
   };
   ssize_t more = 0;
-  for (ssize_t at = 0; (more = read_lines(fd, at, add)) > 0; at += more) {
+  for (uint64_t at = from; (more = read_lines(fd, at, add)) > 0; at += more) {
     if (lines.empty()) continue;
     absl::Status status = kept_.fd.get() < 0 ? kept_.open() : absl::OkStatus();
     if (status.ok() && is_full(kept_, lines.size())) kept_.rotate(files_);

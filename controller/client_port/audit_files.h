@@ -57,7 +57,8 @@ class AuditFiles {
   void rotate();
   uint64_t delete_oldest_file();     // returns its size; 0: there is none
   std::string largest_user() const;  // in the newest file
-  absl::Status keep_lines_of_others(int fd);
+  absl::Status keep_lines_of_others(int fd, uint64_t from = 0);
+  void finish_keeping();
 
   const uint64_t max_file_bytes_;
   const int files_;

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <fstream>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -59,6 +60,26 @@ TEST_F(AuditRoom, OnAFullDiskNewLinesReplaceTheOldest) {
   files_.set_room(UINT64_MAX, /*may_grow=*/true);
   write(2 * kFileBytes);
   EXPECT_GT(bytes_on_disk(), before);
+}
+
+TEST_F(AuditRoom, ACrashWhileLinesAreKeptRepeatsNone) {
+  const auto line = [](const char* user, int index) {
+    return absl::StrCat(R"({"time":"2027-01-01T00:00:00.000Z","index":)", index, R"(,"user":")",
+                        user, R"(","what":"submit"})", "\n");
+  };
+  const std::string path = directory_ + "/crashed.jsonl";
+  std::ofstream(path + ".kept") << line("ann", 1) << line("ann", 2);
+  std::ofstream(path + ".1") << line("ann", 2) << line("bob", 3) << line("ann", 4);
+  std::ofstream(path) << line("bob", 5);
+
+  for (int start = 0; start < 2; ++start) {
+    AuditFiles files(path, kFileBytes, 2);
+    AuditPosition last;
+    int64_t latest_ms = 0;
+    ASSERT_TRUE(files.open(&last, &latest_ms).ok());
+    EXPECT_EQ(files.search({}, "").lines,
+              line("ann", 1) + line("ann", 2) + line("ann", 4) + line("bob", 5));
+  }
 }
 
 }  // namespace
