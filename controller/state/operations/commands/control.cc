@@ -19,6 +19,7 @@
 #include "controller/state/operations/jobs/admission/dependency_cycles.h"
 #include "controller/state/operations/jobs/admission/enlargement.h"
 #include "controller/state/operations/jobs/admission/given_tasks.h"
+#include "controller/state/operations/jobs/admission/mistakes.h"
 #include "controller/state/operations/jobs/admission/total_gpus.h"
 #include "controller/state/operations/jobs/attempts/after_end.h"
 #include "controller/state/operations/jobs/attempts/attempt_log.h"
@@ -386,6 +387,22 @@ Result replace_body(const Request& request, const Tasks& of, Job& job) {
   return check_limits(tables, request.command.who, job.spec.user, tables.jobs.live().use_of(job));
 }
 
+// One of the job's queues must have hosts for what it now requests.
+Result check_changed_fit(const Tables& tables, const JobSpec& before, JobSpec spec) {
+  if (!tables.follows(rule::kRefusedMistakes)) return {};
+  std::vector<std::string> queues = spec.options->queues;
+  if (queues.empty()) queues.push_back(spec.queue);
+  Result refusal;
+  for (const std::string& queue : queues) {
+    if (tables.queues.count(queue) == 0) continue;
+    spec.queue = queue;
+    Result result = check_against_hosts(tables, &before, spec);
+    if (result.status == 0) return result;
+    if (refusal.status == 0) refusal = std::move(result);
+  }
+  return refusal;
+}
+
 // From 0.5 on, a requeue can change what a finished job requests. A refusal changes nothing.
 Verdict requeue_with_changes(const Request& request, const Tasks& of) {
   constexpr uint32_t kResources = kMemory | kMemoryPerCpu | kTimeLimit | bit_of(JobChange::cpus);
@@ -411,6 +428,8 @@ Verdict requeue_with_changes(const Request& request, const Tasks& of) {
       r.status)
     return refused(r);
   if (Result r = settle_changed_job(request, of, modified.spec); r.status) return refused(r);
+  if (Result r = check_changed_fit(request.context.tables, of.job.spec, modified.spec); r.status)
+    return refused(r);
   // This admits the request of `modified`, and then gives it to the stored job.
   Verdict verdict = orders(request).requeue(request, {modified, of.first, of.count});
   if (!verdict.status && !request.is_dry())

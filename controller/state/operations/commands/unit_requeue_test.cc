@@ -90,6 +90,19 @@ TEST_F(UnitRequeue, ADryRunChangesNothingAndAnOutdatedOneStopsTheChange) {
   EXPECT_EQ(c.says(alice(), requeue), "ok: job 1 PENDING");
 }
 
+TEST_F(UnitRequeue, RefusesAChangeThatNoHostCanMeet) {
+  const JobId id = c.running();
+  c.notify("n1", {c.report("n1", NotifyKind::kFinish, id)});
+  JobControl requeue{{id}, JobAction::kRequeue};
+  requeue.modify_mask = bit_of(JobChange::cpus);
+  requeue.modify.cpus = 1000;
+  EXPECT_EQ(dry_run(&requeue).effects.at(0).effect, Effect::kRefused);
+  requeue.precondition = 0;
+  EXPECT_NE(c.run(alice(), requeue).status, 0);
+  requeue.modify.cpus = 2;
+  EXPECT_EQ(c.says(alice(), requeue), "ok: job 1 PENDING");
+}
+
 TEST_F(UnitRequeue, APreconditionHoldsOnceEvenIfTheJobNeverStarts) {
   const JobId id = c.run(alice(), a_job()).job;
   c.control(alice(), JobAction::kKill, {id});
