@@ -190,6 +190,8 @@ TEST_F(Pipeline, ARepairRunsEachStageOnceWithItsOwnScript) {
   EXPECT_TRUE(absl::StrContains(done.out, "Requeued 2 jobs")) << done.out << done.err;
   EXPECT_EQ(wait_for_pipeline(), 0);
   EXPECT_EQ(xce(requeue).out, "Requeued 0 jobs\n");
+  for (const char* const verb : {"requeue", "kill"})
+    EXPECT_EQ(xce({verb, "--tag", "run=rna8"}).err, "xce: no job has the tag run=rna8\n");
   EXPECT_EQ(runs(), (std::map<std::string, int>{{"child", 2}, {"other", 2}, {"parent", 2}}));
 }
 

@@ -76,6 +76,7 @@ std::string failures_table(JobId array, const ArrayFailures& failures) {
                    readable_text(group.reason)});
   }
   const std::string& cause = groups[0].cause;
+  if (cause == "dependency") return table.render(terminal_width(), false) + kRequeueInputAdvice;
   return absl::StrCat(table.render(terminal_width(), false), "Show output: xce logs ", array,
                       " --cause ", cause, "   Rerun: xce requeue ", array, " --cause ", cause,
                       requeue_option_for(cause), "\n");

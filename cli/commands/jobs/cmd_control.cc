@@ -10,6 +10,7 @@
 #include "cli/commands/jobs/job_changes.h"
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/submitting.h"
+#include "cli/commands/jobs/tagged_jobs.h"
 #include "cli/suggestions.h"
 #include "common/base/status_macros.h"
 #include "frontend/launch/tasks.h"
@@ -234,7 +235,10 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
     control.modify_mask |= bit_of(JobChange::array_limit);
   }
   ASSIGN_OR_RETURN(Selection selection, select(*session, context.connection, verb, options));
-  if (selection.found.empty()) warn_of_unknown_names(*session, options.filter);
+  if (selection.found.empty()) {
+    RETURN_IF_ERROR(check_tags_in_use(*session, options.filter.tags));
+    warn_of_unknown_names(*session, options.filter);
+  }
   if (options.changes.has("--gpus") && !options.changes.has("--gres") && !selection.found.empty()) {
     JobFilter waiting;
     waiting.states = kWaitingStates;

@@ -17,6 +17,7 @@
 #include "cli/commands/jobs/changed_scripts.h"
 #include "cli/commands/jobs/job_changes.h"
 #include "cli/commands/jobs/job_list.h"
+#include "cli/commands/jobs/tagged_jobs.h"
 #include "cli/suggestions.h"
 #include "common/base/status_macros.h"
 #include "frontend/review/review.h"
@@ -304,6 +305,8 @@ absl::StatusOr<int> run_requeue(const Context& context, const RequeueOptions& op
     return requeue_on_older_cluster(*session, options, asked.change);
   }
   RETURN_IF_ERROR(status);
+  if (plan.preview.effects.empty())
+    RETURN_IF_ERROR(check_tags_in_use(*session, options.filter.tags));
   print_outcome(context, options, asked, plan, result.count);
   if (plan.preview.effects.empty()) warn_of_unknown_names(*session, options.filter);
   // With a key, this may be a repetition, whose plan is not the one that was applied.

@@ -62,6 +62,7 @@ std::string next_command(const Job& job) {
                            options.calendar.empty() && options.launch == Launch::kProgram;
   if (!is_ended(job.state) || !can_requeue) return "";
   const std::string cause = cause_of(job);
+  if (cause == "dependency") return kRequeueInputAdvice;
   const std::string option = requeue_option_for(cause);
   const bool has_script = job.spec.body != nullptr && !job.spec.body->script.empty();
   const bool may_need_edit = option.empty() && cause != "lost" && has_script;

@@ -10,6 +10,10 @@
 
 namespace xce::cli {
 
+// For the cause "dependency". A requeue of such a job alone would be refused.
+inline constexpr char kRequeueInputAdvice[] =
+    "To run it again, requeue the job that it depends on; see 'xce requeue --help'\n";
+
 // The option with which `xce requeue` may cure a cause of cause_of(), such as " --memory SIZE"; or "".
 const char* requeue_option_for(const std::string& cause);
 

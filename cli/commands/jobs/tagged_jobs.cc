@@ -29,6 +29,19 @@ CLI::Option* add_tag_option(CLI::App* command, std::vector<std::string>* tags,
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
 }
 
+absl::Status check_tags_in_use(Session& session, const std::vector<std::string>& tags) {
+  if (tags.empty()) return absl::OkStatus();
+  JobFilter filter;
+  filter.tags = tags;
+  bool found = false;
+  RETURN_IF_ERROR(session.follow_all_jobs(filter, 0, [&found](const Job&) {
+    found = true;
+    return false;
+  }));
+  if (found) return absl::OkStatus();
+  return absl::NotFoundError("no job has the tag " + printable(absl::StrJoin(tags, " and ")));
+}
+
 absl::StatusOr<std::vector<Resolved>> resolve_tags(Session& session, const Connection& connection,
                                                    const std::vector<std::string>& tags,
                                                    bool only_current) {

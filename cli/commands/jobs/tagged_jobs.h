@@ -15,6 +15,9 @@ namespace xce::cli {
 CLI::Option* add_tag_option(CLI::App* command, std::vector<std::string>* tags,
                             const std::string& help);
 
+// NotFound unless a visible job has all these tags, so that a typo is not taken for nothing to do.
+absl::Status check_tags_in_use(Session& session, const std::vector<std::string>& tags);
+
 // The caller's jobs and whole arrays that have all these tags, archived or not, oldest first.
 // NotFound if there is none. `only_current`: without those that their parent has replaced.
 absl::StatusOr<std::vector<Resolved>> resolve_tags(Session& session, const Connection& connection,
