@@ -93,7 +93,7 @@ void imply_show(size_t at, const CLI::App* host, std::vector<std::string>* own) 
   for (size_t i = at + 1; i < own->size(); ++i) {
     if (!is_option((*own)[i]))
       words.push_back((*own)[i]);
-    else if (takes_next((*own)[i], {host->get_parent()}))
+    else if (takes_next((*own)[i], {host->get_parent(), host->get_subcommand("show")}))
       ++i;
   }
   if (words.size() != 1) return;

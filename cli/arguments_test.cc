@@ -85,6 +85,7 @@ TEST_F(ArgumentsTest, OtherCommandsTakeEverything) {
 TEST_F(ArgumentsTest, AHostNameAloneMeansShow) {
   const auto own = [this](const Words& args) { return split_arguments(args, &registry_).own; };
   EXPECT_EQ(own({"host", "n1"}), (Words{"host", "show", "n1"}));
+  EXPECT_EQ(own({"host", "n1", "--since", "1h"}), (Words{"host", "show", "n1", "--since", "1h"}));
   EXPECT_EQ(own({"--masters", "a:1", "host", "--masters", "b:1", "n1"}),
             (Words{"--masters", "a:1", "host", "show", "--masters", "b:1", "n1"}));
   for (const Words& args : {Words{"host"}, Words{"host", "remove", "--help"},
