@@ -81,7 +81,7 @@ func TestTheTimelineLabelsAReservationAndNamesTheJobsThatItsRemovalStrands(t *te
 	p.picture("reservation")
 	require.Contains(t, p.labels("node02"), "lab", "a running job covers its time")
 	p.click("#periods button")
-	p.shows("#proposal-warning", fmt.Sprint("will never start: exam ", job.ID))
+	p.shows("#proposal-warning", fmt.Sprint("will be held: exam ", job.ID))
 	p.axe()
 }
 

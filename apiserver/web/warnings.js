@@ -45,7 +45,7 @@ export async function reservationWarning(name) {
     return own.length > 0 && `${effect}: ${names.join(", ")}.`;
   };
   return [
-    about("waiting", "These jobs wait for it, and will never start"),
+    about("waiting", "These jobs wait for it, and will be held"),
     about("running", "These jobs run in it, and continue"),
     more && `Only the oldest ${count(jobs.length, "job")} were checked.`,
   ]
