@@ -81,7 +81,8 @@ absl::Status check_other_schedulers(const std::string& name, const std::string& 
   for (const std::string_view mark : {"#SBATCH", "#PBS", "#BSUB", "#$"}) {
     if (has_own_lines && mark != "#SBATCH") break;
     for (const MarkedLine& marked : find_marks(bytes, mark)) {
-      if (!marked.in_head || after_blanks(marked.rest).substr(0, 1) != "-") continue;
+      const bool is_meant = marked.in_head || (mark == "#SBATCH" && !marked.embedded);
+      if (!is_meant || after_blanks(marked.rest).substr(0, 1) != "-") continue;
       return absl::InvalidArgumentError(absl::StrCat(
           name, ":", marked.line, ": XCE's own commands do not read ", std::string(mark),
           " lines; ", mark == "#$" ? "" : "submit the script with sbatch (package xce-slurm), or ",

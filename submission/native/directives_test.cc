@@ -33,6 +33,7 @@ TEST(Directives, LikelyMistakesAreRefused) {
            {"#XCE --notify-failure-only", "requires --mail or --webhook"},
            {"#XCE --gres gpu:1\n#XCE --gres disk", "s:3: --gres is also on an earlier line"},
            {"#XCE --hold\n#SBATCH -c 2", "s:3: XCE's own commands do not read #SBATCH lines"},
+           {"set -e\n#SBATCH -c 2", "s:3: XCE's own commands do not read #SBATCH lines"},
            {"#PBS -l walltime=05:00:00", "do not read #PBS lines"},
            {"#BSUB -n 4", "do not read #BSUB lines"},
            {"#$ -cwd", "do not read #$ lines"}}) {
