@@ -18,7 +18,7 @@ enum class Format : uint8_t { kSwf, kCsv, kJson };
 
 // As UTF-8 with \n. Bytes that are not text stay as they are, for the parser to refuse.
 std::string decoded(std::string_view bytes) {
-  return cli::decode_text(bytes).value_or(std::string(bytes));
+  return cli::decode_text("", bytes).value_or(std::string(bytes));
 }
 
 Format format_of(std::string_view text) {

@@ -16,6 +16,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "common/base/status_macros.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/unstarted_hosts.h"
@@ -23,6 +24,7 @@
 #include "frontend/text/saved_queue.h"
 #include "model/configuration/scheduling.h"
 #include "model/review/pool_hosts.h"
+#include "model/text/plain_text.h"
 #include "model/text/words.h"
 #include "model/types/array_spec.h"
 #include "model/types/grace.h"
@@ -493,7 +495,7 @@ int show_hostlist(const std::string& id, bool sorted) {
   if (!id.empty() && id[0] == '/') {
     list.clear();
     for (std::ifstream file(id); file >> word;)
-      absl::StrAppend(&list, list.empty() ? "" : ",", word);
+      absl::StrAppend(&list, list.empty() ? "" : ",", absl::StripPrefix(word, cli::kUtf8Mark));
   }
   const auto parsed = HostNames::parse(list);
   if (list.empty() || !parsed.ok()) return complain("Invalid hostlist: " + id);

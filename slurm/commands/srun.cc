@@ -217,7 +217,7 @@ int read_srun_part(const Given& typed, SrunPart* part) {
   auto tasks = tasks_of(*given, *around);
   if (!tasks.ok()) return complain(std::string(tasks.status().message())), kUsage;
   if (given->has("multi-prog")) {
-    const auto file = read_file(given->words[0]);
+    const auto file = read_text_file(given->words[0]);
     if (!file.ok()) return complain(std::string(file.status().message()));
     auto command = programs_by_rank(*file, {given->words.begin() + 1, given->words.end()});
     if (!command.ok()) return complain(std::string(command.status().message()));

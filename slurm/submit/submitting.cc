@@ -17,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "common/base/files.h"
@@ -34,6 +35,7 @@
 #include "model/codes/scheduler.h"
 #include "model/fit/parts.h"
 #include "model/json/json.h"
+#include "model/text/plain_text.h"
 #include "model/types/cluster_name.h"
 #include "model/types/host_names.h"
 #include "model/types/job_queues.h"
@@ -117,6 +119,11 @@ absl::StatusOr<std::string> read_file(const std::string& path) {
   return absl::NotFoundError("Unable to open file " + path);
 }
 
+absl::StatusOr<std::string> read_text_file(const std::string& path) {
+  ASSIGN_OR_RETURN(const std::string bytes, read_file(path));
+  return cli::plain_text(path, bytes);
+}
+
 absl::StatusOr<Given> with_files(const Given& given) {
   Given out = given;
   const char* const hostfile = std::getenv("SLURM_HOSTFILE");
@@ -133,9 +140,11 @@ absl::StatusOr<Given> with_files(const Given& given) {
       out.replace(i, option, absl::StrCat("plane=", plane));
     if (!hosts && option != "export-file") continue;
     const bool number = text.find_first_not_of("0123456789") == text.npos;  // of a descriptor
-    ASSIGN_OR_RETURN(const std::string content, read_file(number ? "/dev/fd/" + text : text));
+    const std::string path = number ? "/dev/fd/" + text : text;
+    // The values of variables may be any bytes.
+    ASSIGN_OR_RETURN(const std::string content, hosts ? read_text_file(path) : read_file(path));
     out.replace(i, option == "nodefile" ? "nodelist" : option,
-                hosts ? host_list(content) : content);
+                hosts ? host_list(content) : std::string(absl::StripPrefix(content, cli::kUtf8Mark)));
   }
   return out;
 }

@@ -29,6 +29,8 @@ void print_options(const Given& given);
 
 // At most one byte more than a script may have. NotFound: it cannot be opened.
 absl::StatusOr<std::string> read_file(const std::string& path);
+// The same as plain text (model/text/plain_text.h).
+absl::StatusOr<std::string> read_text_file(const std::string& path);
 
 // Options whose value names a file say what is in it instead: --nodelist, --nodefile, --exclude,
 // --export-file.

@@ -7,8 +7,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "common/base/status_macros.h"
+#include "model/text/plain_text.h"
 #include "model/text/script.h"
 
 namespace xce::cli {
@@ -108,22 +108,22 @@ absl::Status check_not_compressed(std::string_view bytes) {
       absl::StrCat("is compressed; decompress it with ", program, " first"));
 }
 
-absl::StatusOr<std::string> decode_text(std::string_view bytes) {
-  RETURN_IF_ERROR(check_not_compressed(bytes));
+absl::StatusOr<std::string> decode_text(const std::string& name, std::string_view bytes) {
+  const auto refusal = [&name](const auto&... parts) {
+    return absl::InvalidArgumentError(absl::StrCat(name, " ", parts...));
+  };
+  if (const absl::Status plain = check_not_compressed(bytes); !plain.ok())
+    return refusal(plain.message());
   const std::string_view magic = bytes.substr(0, 4);
   if (magic == "PK\x03\x04" || magic == "\xd0\xcf\x11\xe0") {
-    return absl::InvalidArgumentError("is a workbook or an archive; save the sheet as CSV or TSV");
+    return refusal("is a workbook or an archive; save the sheet as CSV or TSV");
   }
-  RETURN_IF_ERROR(check_utf8(bytes));
-  std::string text(bytes);
-  absl::StrReplaceAll({{"\r\r\n", "\n"}, {"\r\n", "\n"}, {"\r", "\n"}, {"\xef\xbb\xbf", ""}},
-                      &text);
+  ASSIGN_OR_RETURN(std::string text, plain_text(name, bytes));
   if (absl::EndsWith(text, "\x1a")) text.pop_back();  // the end-of-file mark of DOS
   const auto control = std::find_if(text.begin(), text.end(), is_control_character);
   if (control != text.end()) {
-    return absl::InvalidArgumentError(absl::StrCat("has a control character on line ",
-                                                   std::count(text.begin(), control, '\n') + 1,
-                                                   "; save it as CSV in UTF-8"));
+    return refusal("has a control character on line ", std::count(text.begin(), control, '\n') + 1,
+                   "; save it as CSV in UTF-8");
   }
   return text;
 }

@@ -12,11 +12,10 @@
 
 namespace xce::cli {
 
-// The text without byte order marks, and with \n as the only line end. InvalidArgument if the bytes
-// are not text in UTF-8. The message continues a sentence after the file name.
-absl::StatusOr<std::string> decode_text(std::string_view bytes);
+// As plain_text, but also refuses workbooks, compressed files and control characters.
+absl::StatusOr<std::string> decode_text(const std::string& name, std::string_view bytes);
 
-// InvalidArgument if the bytes are compressed. The message continues a sentence in the same way.
+// InvalidArgument if the bytes are compressed. The message continues a sentence after a file name.
 absl::Status check_not_compressed(std::string_view bytes);
 
 struct TextRecord {

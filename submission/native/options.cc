@@ -27,6 +27,7 @@
 #include "model/text/gpu_fraction.h"
 #include "model/text/list_limits.h"
 #include "model/text/recovery_options.h"
+#include "model/text/time_limit.h"
 #include "model/text/when.h"
 #include "model/types/command.h"
 #include "model/types/host_choice.h"
@@ -249,14 +250,6 @@ absl::StatusOr<std::string> check_hosts(const std::string& text) {
 absl::StatusOr<std::string> check_wanted_hosts(const std::string& text) {
   if (text.empty()) return absl::InvalidArgumentError("must not be empty");
   return check_hosts(text);
-}
-
-// Slurm reads a plain number as minutes, and XCE's other options read it as seconds.
-absl::StatusOr<uint32_t> parse_time_limit(const std::string& text) {
-  ASSIGN_OR_RETURN(const uint32_t seconds, parse_duration_s(text));
-  if (text.find_first_not_of(".0123456789") != text.npos) return seconds;
-  return absl::InvalidArgumentError(absl::StrCat("'", text, "' has no unit; write ", text,
-                                                 "s for seconds, or ", text, "m for minutes"));
 }
 
 absl::StatusOr<std::string> check_features(const std::string& text) {

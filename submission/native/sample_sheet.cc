@@ -73,8 +73,16 @@ bool is_set_apart(RecordIterator record, RecordIterator end) {
          record[1].line + 1 == record[2].line;
 }
 
-// Skips titles and comments. A title has one cell, and is padded with empty cells or set apart by a
-// blank line. Otherwise it could be the header of a sheet with one column.
+bool labels_next_rows(RecordIterator record, RecordIterator end) {
+  constexpr std::ptrdiff_t kRowsCompared = 20;
+  std::vector<std::vector<std::string>> rows;
+  for (auto row = record; row != end && row - record <= kRowsCompared; ++row)
+    rows.emplace_back(row->cells).resize(record->cells.size());
+  return begins_with_labels(rows);
+}
+
+// Skips titles and comments. A title has one cell, and is padded with empty cells, set apart by a
+// blank line, or followed by a clear header. Otherwise it could be the header of a single column.
 RecordIterator find_header(const TextRecords& records) {
   const size_t width = filled_width(records);
   const auto header = std::find_if(records.begin(), records.end(), [width](const TextRecord& one) {
@@ -82,7 +90,8 @@ RecordIterator find_header(const TextRecords& records) {
   });
   if (width < 2 || header == records.begin() || header == records.end()) return records.begin();
   const TextRecord& above = *std::prev(header);
-  const bool is_title = above.written > 1 || above.line + 1 < header->line || is_comment(above);
+  const bool is_title = above.written > 1 || above.line + 1 < header->line || is_comment(above) ||
+                        labels_next_rows(header, records.end());
   return is_title ? header : records.begin();
 }
 
@@ -299,12 +308,9 @@ absl::StatusOr<SampleSheet> read_sample_sheet(const std::string& name, std::stri
         absl::StrCat(name, " is too large: a sample sheet is limited to ", kMaxSheetBytes >> 20,
                      " MiB; split it, or remove columns"));
   }
-  auto decoded = decode_text(bytes);
-  if (!decoded.ok()) {
-    return absl::InvalidArgumentError(absl::StrCat(name, " ", decoded.status().message()));
-  }
-  const absl::Status section = keep_sample_section(&*decoded);
-  const auto records = section.ok() ? split_sheet(*std::move(decoded)) : section;
+  ASSIGN_OR_RETURN(std::string text, decode_text(name, bytes));
+  const absl::Status section = keep_sample_section(&text);
+  const auto records = section.ok() ? split_sheet(std::move(text)) : section;
   auto sheet = records.ok() ? sheet_of_records(*records, rows_are_chosen) : records.status();
   if (!sheet.ok()) {
     return absl::InvalidArgumentError(absl::StrCat(name, ":", sheet.status().message()));

@@ -63,6 +63,14 @@ TEST(SampleSheet, ReadsOnlyTheSamplesOfASequencersSheet) {
   EXPECT_TRUE(absl::EndsWith(sheet_text("[id]\n[a]\nb\n"), "/[a]/b"));
 }
 
+TEST(SampleSheet, SkipsATitleDirectlyAboveAClearHeader) {
+  for (const std::string clean :
+       {"sample,fq\ns1,s1.fq\ns2,s2.fq\n", "organ\tdose\nliver\t1\nlung\t2\n"})
+    EXPECT_EQ(sheet_text("Liver study\n" + clean), sheet_text(clean));
+  expect_refusals({{"Liver study\nsubject\nS01\nS02\n", "s.csv:2: this row looks like a header"},
+                   {"sample\ns1,s1.fq\ns2,s2.fq\n", "s.csv:2: this row has 2 cells"}});
+}
+
 TEST(SampleSheet, RefusesAHeaderThatMayBeATitleOrARow) {
   constexpr char kTitle[] = "s.csv:1: this line could be a title or the header";
   constexpr char kRow[] = "s.csv:1: the header looks like a row";
@@ -165,7 +173,7 @@ TEST(SampleSheet, ErrorsNameTheLineAndTheCause) {
        {"a,b\n1,2\n3\n", "s.csv:3: this row has 1 cell, but the header on line 1 has 2"},
        {"a,b\n", "s.csv:1: the sheet has a header but no rows"},
        {"a,b\n1,\"x\ny\"\n1,2,3\n", "s.csv:4: this row has 3 cells"},
-       {"Title\na;b\n1;2\n", "s.csv:2: this row has 2 cells"},
+       {"Title\na;b\nx;y\n", "s.csv:2: this row has 2 cells"},
        {"a,b\n1,\"2\n", "s.csv:2: a quote is not closed"},
        {"a b,A-B\n1,2\n", "s.csv:1: the columns 'a b' and 'A-B' would both set XCE_ROW_A_B"},
        {"1,2\n3,4\n", "s.csv:1: the first row has only numbers"},

@@ -13,6 +13,7 @@
 #include "frontend/review/review.h"
 #include "libxce/client/listed_reservations.h"
 #include "model/codes/rules.h"
+#include "model/text/time_limit.h"
 #include "model/text/when.h"
 #include "model/types/reservation.h"
 
@@ -51,7 +52,7 @@ absl::Status read_window(const ReservationOptions& options, int64_t now_ms, Rese
   if (!options.end.empty()) {
     ASSIGN_OR_RETURN(to->end_ms, parse_ahead(options.end, now_ms));
   } else if (!options.duration.empty()) {
-    ASSIGN_OR_RETURN(const auto duration_s, parse_duration_s(options.duration));
+    ASSIGN_OR_RETURN(const auto duration_s, parse_time_limit(options.duration));
     to->end_ms = to->start_ms + int64_t{duration_s} * 1000;
   }
   const bool sets_days = !options.start.empty() || has_option(options.given, "--repeat");

@@ -23,6 +23,7 @@
 #include "model/codes/rules.h"
 #include "model/configuration/records.h"
 #include "model/review/likely_mistakes.h"
+#include "model/text/plain_text.h"
 #include "model/text/words.h"
 
 namespace xce::cli {
@@ -40,7 +41,9 @@ absl::StatusOr<ConfigFile> load_config_file(const std::string& path) {
   const bool is_stdin = path == "-";
   const auto text = read_whole_file(is_stdin ? "/dev/stdin" : path, kMaxConfigFileBytes);
   if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
-  ASSIGN_OR_RETURN(ConfigFile file, read_config_file(is_stdin ? "(standard input)" : path, *text));
+  const std::string name = is_stdin ? "(standard input)" : path;
+  ASSIGN_OR_RETURN(const std::string plain, plain_text(name, *text));
+  ASSIGN_OR_RETURN(ConfigFile file, read_config_file(name, plain));
   for (Reservation& reservation : file.configuration.reservations) {
     const std::optional<std::string> rule = zone_rule_of(reservation.time_zone);
     if (!rule)

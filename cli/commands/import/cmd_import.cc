@@ -19,6 +19,7 @@
 #include "frontend/review/review.h"
 #include "libxce/client/operations.h"
 #include "model/configuration/scheduling.h"
+#include "model/text/plain_text.h"
 #include "model/text/words.h"
 #include "model/types/cluster_name.h"
 
@@ -38,8 +39,8 @@ absl::StatusOr<std::string> read_file(const std::string& path) {
   absl::StatusOr<std::string> text = read_whole_file(path, kMaxConfigBytes);
   if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
   if (text->find('\0') != std::string::npos)
-    return absl::InvalidArgumentError(absl::StrCat(path, " is not UTF-8 or ASCII text"));
-  return text;
+    return absl::InvalidArgumentError(path + " is not UTF-8 or ASCII text; save it as UTF-8");
+  return plain_text(path, *text);
 }
 
 const char* word_of(ImportReport::Fate fate) {

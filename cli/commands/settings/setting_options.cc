@@ -18,6 +18,7 @@
 #include "model/settings/setting_syntax.h"
 #include "model/text/no_limit.h"
 #include "model/text/parse.h"
+#include "model/text/time_limit.h"
 #include "model/text/words.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
@@ -74,7 +75,7 @@ absl::Status read_quota(const RecordSetting& setting, const std::string& text) {
   }
   uint32_t limit = 0;
   RETURN_IF_ERROR(setting.type == SettingType::kTimeQuota
-                      ? store(parse_duration_s(text), &limit)
+                      ? store(parse_time_limit(text), &limit)
                       : store(above_zero(setting, parse_number(text, 0, UINT32_MAX)), &limit));
   set_quota_limit(to.quota, to.field, limit);
   return absl::OkStatus();
@@ -253,7 +254,7 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
     case Type::kShares:
       setting.value<Association>()->parent_shares = false;
       return store(parse_number(text, 1, UINT32_MAX), &setting.value<Association>()->shares);
-    case Type::kTimeLimit:
+    case Type::kTimeLimit: return store(parse_time_limit(text), setting.value<uint32_t>());
     case Type::kDuration:
     case Type::kTimeout: return store(parse_duration_s(text), setting.value<uint32_t>());
     case Type::kQuota:

@@ -141,7 +141,7 @@ TYPED_TEST(SettingsTest, UnlimitedRemovesEveryLimit) {
     const RecordSetting setting = settings_of(&limited)[row];
     const std::string key = setting.key;
     if (!absl::StartsWith(key, "max_") && key != "default_time") continue;
-    ASSERT_TRUE(read_option(setting, "7").ok());
+    ASSERT_TRUE(read_option(setting, absl::StrContains(key, "time") ? "7s" : "7").ok());
     const char* const in_json = setting.type == SettingType::kGres ? "{}" : R"("unlimited")";
     EXPECT_THAT(this->results(row, {"UNLIMITED", R"("unlimited")", in_json}, limited),
                 testing::ElementsAre(settings_hash(TypeParam())))

@@ -15,6 +15,7 @@
 #include "common/base/status_macros.h"
 #include "frontend/review/review.h"
 #include "model/configuration/topology_check.h"
+#include "model/text/plain_text.h"
 #include "model/text/words.h"
 #include "model/types/host_names.h"
 #include "model/types/rack_rules.h"
@@ -131,10 +132,12 @@ absl::StatusOr<int> run_import(const Context& context, const TopologyImportOptio
   const bool is_stdin = options.path == "-";
   const auto text = read_whole_file(is_stdin ? "/dev/stdin" : options.path, kMaxTopologyFileBytes);
   if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
-  absl::StatusOr<ImportedTopology> imported = read_topology_file(*text, options.name);
+  const std::string file = is_stdin ? "(standard input)" : options.path;
+  ASSIGN_OR_RETURN(const std::string plain, plain_text(file, *text));
+  absl::StatusOr<ImportedTopology> imported = read_topology_file(plain, options.name);
   if (!imported.ok())
-    return absl::InvalidArgumentError(printable(absl::StrCat(
-        is_stdin ? "(standard input)" : options.path, ": ", imported.status().message())));
+    return absl::InvalidArgumentError(
+        printable(absl::StrCat(file, ": ", imported.status().message())));
   if (!options.dry_run) {
     ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
     ASSIGN_OR_RETURN(const auto hosts,

@@ -167,6 +167,8 @@ def a_selector_that_is_not_understood_changes_nothing(folder: pathlib.Path) -> N
     cases.sh(f"scancel -u 0 {job}.0", folder)
     eventually(folder, step, "")
     expect_match(folder, f"scancel -M other {job}", "No cluster 'other' known", code=1)
+    for command in (f"scancel {job}", f"scontrol hold {job}", "squeue", "sinfo", "sprio", "sdiag"):
+        expect_match(folder, f"SLURM_CLUSTERS=other {command}", "No cluster 'other' known", code=1)
 
 
 def no_word_is_dropped_silently(folder: pathlib.Path) -> None:
@@ -175,6 +177,29 @@ def no_word_is_dropped_silently(folder: pathlib.Path) -> None:
     expect_match(folder, "sinfo stray", "warning: ignoring the argument stray")
     expect_match(folder, "sstat -j 1 stray || true", "warning: ignoring the arguments")
     expect_match(folder, "scontrol write config a b", "too many arguments", code=1)
+
+
+def files_may_come_from_windows(folder: pathlib.Path) -> None:
+    files = {"hosts": "n2\r\n", "tasks": "0 echo one\r\n", "exported": "A=1\0"}
+    for name, text in files.items():
+        (folder / name).write_bytes(text.encode("utf-8-sig"))
+    job = "sbatch -Q -W -o out -F hosts --export-file=exported --wrap 'echo $A $SLURM_NODELIST'"
+    expect(folder, f"{job} > /dev/null; cat out", "1 n2")
+    expect(folder, "srun -Q --multi-prog tasks | cat -v", "one")
+    expect(folder, "scontrol show hostlist $PWD/hosts", "n2")
+    (folder / "latin").write_bytes(b"# n1\n# M\xfcller\n")
+    for command in ("sbatch --wrap true -F", "xce config apply", "xce topology import"):
+        refusal = "latin is not valid UTF-8 on line 2; save it as UTF-8"
+        expect_match(folder, f"{command} latin", refusal, code=2 if "xce" in command else 1)
+
+
+def a_time_limit_needs_a_unit(folder: pathlib.Path) -> None:
+    for command in (
+        "queue modify short --max-time",
+        "account modify lab --max-time",
+        "reservation create exam --hosts n1 --duration",
+    ):
+        expect_match(folder, f"xce {command} 90", "'90' has no unit", code=2)
 
 
 def a_uid_names_its_user(folder: pathlib.Path) -> None:
@@ -192,6 +217,8 @@ def a_uid_names_its_user(folder: pathlib.Path) -> None:
 ALL = [
     a_selector_that_is_not_understood_changes_nothing,
     no_word_is_dropped_silently,
+    files_may_come_from_windows,
+    a_time_limit_needs_a_unit,
     a_uid_names_its_user,
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
