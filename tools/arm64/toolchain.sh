@@ -18,8 +18,8 @@ die() {
 
 triple=aarch64-linux-gnu
 command -v $triple-g++ >/dev/null || die "$triple-g++ is missing; run tools/setup.sh arm64"
-# The libraries of tools/packages.txt, but not MPI and the sanitizers, which only tests use.
-mapfile -t libraries < <(grep -E '^(lib|nlohmann).*-dev$' "$here/../packages.txt" | grep -Ev 'mpi|pmi2|clang')
+# The libraries of tools/packages.txt, but not the MPI clients that only tests compile.
+mapfile -t libraries < <(grep -E '^(lib|nlohmann).*-dev$' "$here/../packages.txt" | grep -Ev 'mpi|pmi2')
 libraries+=(libc6-dev libstdc++6 "libraft-dev=$("$here/../../third_party/raft/pin.sh" version)*")
 # Bazel does not track system headers, so other libraries need another directory.
 top=${XDG_CACHE_HOME:-$HOME/.cache}/xce/arm64-$(sha256sum <<<"${libraries[*]}" | cut -c1-12)
