@@ -39,7 +39,8 @@ class MpiTest(ClusterTest):
                 self.assertEqual(result.returncode, 128 + 9, result.stdout)
 
     def test_open_mpi_fetches_remote_data_on_demand(self) -> None:
-        settings = "OMPI_MCA_pmix_base_async_modex=1 OMPI_MCA_pmix_base_collect_data=0"
+        # Not async_modex: without a barrier, Open MPI 4 fails at times, also under its own mpirun.
+        settings = "OMPI_MCA_pmix_base_collect_data=0"
         command = srun("-N 2 --ntasks-per-node 2 --mpi=pmix", "sum.openmpi")
         self.assertEqual(self.sh(f"{settings} {command}"), "sum 6, 2 here")
 
