@@ -199,13 +199,10 @@ bool is_of_same_series(const std::string& cell, const std::string& other) {
 
 bool is_usual_heading(const std::string& cell) {
   return is_one_of(cell, {"id", "name", "sample", "sample id", "sampleid", "sample name", "file",
-                          "filename", "file name", "path", "unit", "units", "subject", "patient",
-                          "participant", "accession"});
+                          "filename", "file name", "path", "unit", "units"});
 }
 
 bool resembles_next_row(const SheetRows& rows, size_t row) { return !differs_from_next(rows, row); }
-
-bool begins_with_labels(const SheetRows& rows) { return row_of_labels(rows) == 0U; }
 
 std::optional<DoubtfulRow> first_doubtful_row(const SheetRows& rows) {
   if (begins_with_units(rows)) return DoubtfulRow{0, "looks like units; remove it"};

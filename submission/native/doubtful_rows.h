@@ -22,9 +22,6 @@ bool is_usual_heading(const std::string& cell);
 // Whether a cell shows that the row is a sample like the next one, which must exist.
 bool resembles_next_row(const std::vector<std::vector<std::string>>& rows, size_t row);
 
-// Whether the first row names the columns of the others. There must be rows, all of one width.
-bool begins_with_labels(const std::vector<std::vector<std::string>>& rows);
-
 struct DoubtfulRow {
   size_t row = 0;
   const char* doubt = "";  // "looks like a total; remove it"

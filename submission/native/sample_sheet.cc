@@ -73,16 +73,8 @@ bool is_set_apart(RecordIterator record, RecordIterator end) {
          record[1].line + 1 == record[2].line;
 }
 
-bool labels_next_rows(RecordIterator record, RecordIterator end) {
-  constexpr std::ptrdiff_t kRowsCompared = 20;
-  std::vector<std::vector<std::string>> rows;
-  for (auto row = record; row != end && row - record <= kRowsCompared; ++row)
-    rows.emplace_back(row->cells).resize(record->cells.size());
-  return begins_with_labels(rows);
-}
-
 // Skips titles and comments. A title has one cell, and is padded with empty cells, set apart by a
-// blank line, or followed by a clear header. Otherwise it could be the header of a single column.
+// blank line, or followed by a usual heading. Otherwise it could be the header of a single column.
 RecordIterator find_header(const TextRecords& records) {
   const size_t width = filled_width(records);
   const auto header = std::find_if(records.begin(), records.end(), [width](const TextRecord& one) {
@@ -90,8 +82,10 @@ RecordIterator find_header(const TextRecords& records) {
   });
   if (width < 2 || header == records.begin() || header == records.end()) return records.begin();
   const TextRecord& above = *std::prev(header);
-  const bool is_title = above.written > 1 || above.line + 1 < header->line || is_comment(above) ||
-                        labels_next_rows(header, records.end());
+  const bool is_lone_title = header - records.begin() == 1 && is_usual_heading(header->cells[0]) &&
+                             !is_usual_heading(above.cells[0]);
+  const bool is_title =
+      above.written > 1 || above.line + 1 < header->line || is_comment(above) || is_lone_title;
   return is_title ? header : records.begin();
 }
 
@@ -246,7 +240,11 @@ absl::Status check_header(RecordIterator header, RecordIterator end,
   const std::string& first = headings[0];
   const bool may_precede_header = is_set_apart(header, end) && rows.size() > 1 &&
                                   !is_usual_heading(first) && !resembles_next_row(rows, 0);
-  if (absl::StrContains(first + " ", ": ") || may_precede_header ||
+  // As in "Liver study", "subject", "S01", "S02".
+  const bool heads_a_label = width == 1 && rows.size() > 2 && absl::StrContains(first, ' ') &&
+                             !is_usual_heading(first) && !resembles_next_row(rows, 0) &&
+                             is_of_same_series(rows[1][0], rows[2][0]);
+  if (absl::StrContains(first + " ", ": ") || may_precede_header || heads_a_label ||
       (width == 1 && absl::StartsWith(first, "# "))) {
     return sheet_error(header->line, "this line could be a title or the header; remove it, or ",
                        may_precede_header ? "the empty line below it" : "rename its first column");

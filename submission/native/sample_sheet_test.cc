@@ -63,11 +63,13 @@ TEST(SampleSheet, ReadsOnlyTheSamplesOfASequencersSheet) {
   EXPECT_TRUE(absl::EndsWith(sheet_text("[id]\n[a]\nb\n"), "/[a]/b"));
 }
 
-TEST(SampleSheet, SkipsATitleDirectlyAboveAClearHeader) {
-  for (const std::string clean :
-       {"sample,fq\ns1,s1.fq\ns2,s2.fq\n", "organ\tdose\nliver\t1\nlung\t2\n"})
+TEST(SampleSheet, SkipsATitleDirectlyAboveAUsualHeading) {
+  for (const std::string clean : {"sample,fq\ns1,s1.fq\ns2,s2.fq\n", "ID\tdose\na\t1\nb\t2\n"})
     EXPECT_EQ(sheet_text("Liver study\n" + clean), sheet_text(clean));
-  expect_refusals({{"Liver study\nsubject\nS01\nS02\n", "s.csv:2: this row looks like a header"},
+  EXPECT_EQ(sheet_text("role\npatient\ndoctor\nnurse\n"), "ROLE/patient/doctor/nurse");
+  expect_refusals({{"Liver study\nsubject\nS01\nS02\n", "s.csv:1: this line could be a title"},
+                   {"Liver study\nliver,high\nlung,1\nheart,2\n", "s.csv:2: this row has 2 cells"},
+                   {"sample\nA\nC,high\nD,1\nE,2\n", "s.csv:3: this row has 2 cells"},
                    {"sample\ns1,s1.fq\ns2,s2.fq\n", "s.csv:2: this row has 2 cells"}});
 }
 
@@ -173,7 +175,7 @@ TEST(SampleSheet, ErrorsNameTheLineAndTheCause) {
        {"a,b\n1,2\n3\n", "s.csv:3: this row has 1 cell, but the header on line 1 has 2"},
        {"a,b\n", "s.csv:1: the sheet has a header but no rows"},
        {"a,b\n1,\"x\ny\"\n1,2,3\n", "s.csv:4: this row has 3 cells"},
-       {"Title\na;b\nx;y\n", "s.csv:2: this row has 2 cells"},
+       {"Title\na;b\n1;2\n", "s.csv:2: this row has 2 cells"},
        {"a,b\n1,\"2\n", "s.csv:2: a quote is not closed"},
        {"a b,A-B\n1,2\n", "s.csv:1: the columns 'a b' and 'A-B' would both set XCE_ROW_A_B"},
        {"1,2\n3,4\n", "s.csv:1: the first row has only numbers"},
