@@ -97,7 +97,7 @@ constexpr struct {
     {"sprio", "clusters", "SLURM_CLUSTERS"},
     {"squeue", "clusters", "SLURM_CLUSTERS"},
     {"srun", "chdir", "SLURM_WORKING_DIR"},
-    {"srun", "clusters", "SLURM_CLUSTERS"},
+    {"srun", "clusters", "SLURM_CLUSTERS", VariableScope::kOutsideJob},
     {"srun", "consolidate-segments", "SRUN_CONSOLIDATE_SEGMENTS"},
     {"srun", "container", "SRUN_CONTAINER"},
     {"srun", "container", "SRUN_CONTAINER_TYPE"},

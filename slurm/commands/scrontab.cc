@@ -260,7 +260,7 @@ absl::Status serve_crontab(const Given& given) {
   }
   if (edits) return edit_crontab(*session, user, installed.table);
   const bool input = given.words.empty() || given.words[0] == "-";
-  ASSIGN_OR_RETURN(std::string table, read_text_file(input ? "/dev/stdin" : given.words[0]));
+  ASSIGN_OR_RETURN(std::string table, read_file(input ? "/dev/stdin" : given.words[0]));
   return install_crontab(*session, user, std::move(table));
 }
 

@@ -81,7 +81,7 @@ absl::Status check_other_schedulers(const std::string& name, const std::string& 
   for (const std::string_view mark : {"#SBATCH", "#PBS", "#BSUB", "#$"}) {
     if (has_own_lines && mark != "#SBATCH") break;
     for (const MarkedLine& marked : find_marks(bytes, mark)) {
-      const bool is_meant = marked.in_head || (mark == "#SBATCH" && !marked.embedded);
+      const bool is_meant = marked.in_head || (mark != "#$" && !marked.embedded);
       if (!is_meant || after_blanks(marked.rest).substr(0, 1) != "-") continue;
       return absl::InvalidArgumentError(absl::StrCat(
           name, ":", marked.line, ": XCE's own commands do not read ", std::string(mark),

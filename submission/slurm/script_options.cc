@@ -166,8 +166,11 @@ absl::StatusOr<Given> read_script_options(const std::vector<Option>& options,
     return absl::InvalidArgumentError(
         absl::StrCat("Invalid directive found in batch script: ", name, ":", where...));
   };
-  if (const std::vector<int> own = cli::head_lines(script, "#XCE"); !own.empty())
-    return invalid(own[0], ": sbatch does not read #XCE lines; use 'xce submit', or #SBATCH lines");
+  for (const cli::MarkedLine& own : cli::find_marks(script, "#XCE")) {
+    if (own.embedded || own.misspelled) continue;
+    return invalid(own.line,
+                   ": sbatch does not read #XCE lines; use 'xce submit', or #SBATCH lines");
+  }
   warn_of_ignored_lines(name, script, warnings);
   std::vector<Given> parts(1);
   for (const auto read : {sbatch_lines, foreign_lines}) {

@@ -202,6 +202,7 @@ def usage_errors(folder: pathlib.Path) -> None:
 def ignored_lines(folder: pathlib.Path) -> None:
     for line, said, code in (
         ("#XCE --time 10m", "job.sh:2: sbatch does not read #XCE lines", 255),
+        ("set -e\n#XCE --time 10m", "job.sh:3: sbatch does not read #XCE lines", 255),
         (" #SBATCH --time 10", "job.sh:2: ignored: an option line must begin", 0),
         ("true\n#SBATCH --time 10", "job.sh:3: ignored: this #SBATCH line comes after", 0),
     ):
