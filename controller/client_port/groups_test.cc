@@ -5,6 +5,7 @@
 #include <atomic>
 #include <chrono>
 #include <future>
+#include <memory>
 #include <thread>
 
 namespace xce::service {
@@ -22,18 +23,18 @@ std::optional<Groups> wait_for(GroupFinder* finder, const std::string& user, uin
 
 TEST(GroupFinder, AnswersWithTheLastThatIsKnownWhileADirectoryHangs) {
   std::promise<void> gate;
-  std::atomic<int> asked{0};
+  const auto asked = std::make_shared<std::atomic<int>>(0);  // the lookup outlives the test
   const std::shared_future<void> open = gate.get_future().share();
   {
     GroupFinder finder([] {},
-                       [&asked, open](const std::string& user) -> std::optional<Groups> {
-                         if (++asked == 2) open.wait();
-                         return Groups{user + "s", "call" + std::to_string(asked)};
+                       [asked, open](const std::string& user) -> std::optional<Groups> {
+                         if (++*asked == 2) open.wait();
+                         return Groups{user + "s", "call" + std::to_string(*asked)};
                        });
     const Groups first{"anns", "call1"};
     EXPECT_EQ(wait_for(&finder, "ann", 1, std::nullopt), first);
     EXPECT_EQ(finder.find("ann", 59'000), first);
-    EXPECT_EQ(asked, 1);
+    EXPECT_EQ(*asked, 1);
     EXPECT_EQ(finder.find("ann", 61'000), first);  // asks again, which hangs
     EXPECT_EQ(finder.find("ann", 200'000), first);
     EXPECT_EQ(finder.find("bob", 200'000), std::nullopt);
