@@ -121,6 +121,7 @@ func poll(ctx context.Context, s *Server, in *Conditional, about func(*model.Eve
 	newRights, stop := s.followRights(ctx)
 	defer stop()
 	for {
+		known := in.IfNoneMatch // content that is no reason to answer
 		select {
 		case event, open := <-changes.C:
 			if !open {
@@ -128,6 +129,9 @@ func poll(ctx context.Context, s *Server, in *Conditional, about func(*model.Eve
 			}
 			if event.Kind != "gap" && !(about(&event) && event.IsVisibleTo(rights)) {
 				continue
+			}
+			if known == "" && event.Job != nil && event.Index() <= in.Index {
+				known = tag // a read can show a change before its event arrives
 			}
 			select {
 			case <-time.After(coalesce):
@@ -150,7 +154,7 @@ func poll(ctx context.Context, s *Server, in *Conditional, about func(*model.Eve
 		if got, tag, err = readTagged(ctx, read); err != nil {
 			return nil, err
 		}
-		if in.IfNoneMatch == "" || !matches(in.IfNoneMatch, tag) {
+		if !matches(known, tag) {
 			return conclude(in, got, tag), nil
 		}
 	}

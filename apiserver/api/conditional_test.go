@@ -111,6 +111,19 @@ func TestALongPollDoesNotMissWhatCameBeforeIt(t *testing.T) {
 	require.Equal(t, 404, s.comes(s.later("/api/v1/jobs/77?index=10&wait=60s")).Code)
 }
 
+func TestALongPollSleepsOverTheLateEventOfAChangeThatItHasSeen(t *testing.T) {
+	s := newServer(t)
+	job := model.Job{ID: 1, State: "PENDING", ModifyIndex: 9}
+	s.fake.jobs = []model.Job{job}
+	s.hub.Publish(model.Event{Kind: "gap", Revision: 5})
+	answer := s.later("/api/v1/jobs/1?index=9&wait=60s")
+	s.waits(answer, 1)
+	s.hub.Publish(model.Event{Kind: "job", Revision: 9, Job: &job})
+	s.waits(answer, 1)
+	s.change("RUNNING", 10)
+	require.Contains(t, s.comes(answer).Body.String(), "RUNNING")
+}
+
 func TestALongPollWithAnETagSleepsOverWhatChangesNothing(t *testing.T) {
 	s := newServer(t)
 	s.fake.jobs = []model.Job{{ID: 1, State: "PENDING", ModifyIndex: 3}}

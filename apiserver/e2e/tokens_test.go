@@ -32,8 +32,9 @@ func TestARevokedTokenLosesItsRequestsStreamsAndLongPolls(t *testing.T) {
 	job := s.heldJob(ci, "")
 	s.await(ann, "GET tokens", 200, `"id":"`+tokenID(ci)+`","user":"ann","name":"ci","role":"user"`)
 	events, polls := s.streamAs(ci), make(chan int, 2)
-	for _, query := range []string{"?until=ended&wait=1m", "?index=999999&wait=1m"} {
-		go func() { status, _ := s.send(ci, "GET jobs/"+job+query); polls <- status }()
+	// Nothing else can end these waits: the job is held, and "*" matches whatever the list contains.
+	for _, path := range []string{"jobs/" + job + "?until=ended&", "jobs?index=1&"} {
+		go func() { status, _ := s.send(ci, "GET "+path+"wait=1m", "If-None-Match", "*"); polls <- status }()
 	}
 	s.eventually(time.Minute, "all three wait", func() bool { return s.metric("xce_apiserver_event_streams") == 3 })
 
