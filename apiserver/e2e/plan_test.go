@@ -14,10 +14,9 @@ func TestThePlanAndTheLoadSurviveAFailover(t *testing.T) {
 		c.eventually(time.Minute, "only the waiting job is planned", func() bool {
 			_, plan, _ := c.do("GET", "/api/v1/plan", "", "")
 			starts, _ = plan["starts"].([]any)
-			return len(starts) == 1
+			return len(starts) == 1 && starts[0].(map[string]any)["job_id"] == waiting
 		})
 		start := starts[0].(map[string]any)
-		require.Equal(t, waiting, start["job_id"])
 		require.Equal(t, []any{"host1"}, start["hosts"])
 		require.Less(t, start["start_time"], start["end_time"])
 

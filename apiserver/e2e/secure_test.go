@@ -63,8 +63,10 @@ func TestPeopleOverTLS(t *testing.T) {
 	require.Equal(t, http.StatusUnauthorized, status)
 	require.Equal(t, "E_XCE_AUTH", problem["code"])
 
-	_, controllers := as(viewer, "GET", "/api/v1/cluster/controllers", "")
-	require.Equal(t, true, controllers["primary_found"], controllers)
+	c.eventually(time.Minute, "a survey finds the primary", func() bool {
+		_, controllers := as(viewer, "GET", "/api/v1/cluster/controllers", "")
+		return controllers["primary_found"] == true
+	})
 
 	status, made := as(ann, "POST", "/api/v1/jobs", `{"command": ["sleep", "1"], "hold": true, "env": {"PASSWORD": "x"}}`)
 	require.Equal(t, http.StatusCreated, status, made)

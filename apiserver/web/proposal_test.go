@@ -62,9 +62,15 @@ func TestADrainDoesNotEraseAReasonThatCameMeanwhile(t *testing.T) {
 	cluster.more = object{"hosts/node02": host}
 	p := browse(t, cluster, "?view=host&host=node02", 1280, 900)
 	p.shows("#job .actions", "Drain")
-	before := cluster.reads("hosts/node02?")
-	p.press("Drain")
-	require.Eventually(t, func() bool { return cluster.reads("hosts/node02?") > before }, time.Minute, 10*time.Millisecond)
+	// The page's refresh reads the same path, so this waits for the dialog's own request.
+	p.do(chromedp.Evaluate(`(() => {
+		const real = fetch;
+		let answer;
+		window.fetch = (...all) => (answer = real(...all));
+		[...document.querySelectorAll("#job button")].find((one) => one.innerText === "Drain").click();
+		window.fetch = real;
+		return answer.then(() => true);
+	})()`, nil, awaited))
 	cluster.with(func() { host["drained"], host["drained_by"], host["drain_reason"] = true, "bob", "DIMM broken" })
 	p.confirmsOnlyAfter(`node02 is already drained by bob. This replaces the reason "DIMM broken".`)
 }

@@ -45,6 +45,20 @@ def break_everything():
     cluster.replace_api_servers()
 
 
+def await_listing(name):
+    """An API server lists a token in the background, after its first use."""
+
+    def names():
+        return [one["name"] for one in cluster.json("token", "list", "--user", "ann")["tokens"]]
+
+    wait_until(f"token {name} is listed", lambda: name in names())
+
+
+def revoke(name):
+    await_listing(name)
+    cluster.xce("token", "revoke", "--user", "ann", name)
+
+
 class LoggedIn(unittest.TestCase):
     def setUp(self):
         signal.alarm(2 * TIMEOUT_S)  # for reads of pipes
@@ -214,8 +228,7 @@ class OutsideTest(LoggedIn):
         self.assertIn(reason, shell.stderr.read())
 
     def test_a_revoked_token_ends_streams(self):
-        revoke = ["token", "revoke", "--user", "ann", self._testMethodName]
-        self.assert_streams_end(lambda: cluster.xce(*revoke), "revoked")
+        self.assert_streams_end(lambda: revoke(self._testMethodName), "revoked")
         self.assertRegex(laptop.attempt("xce jobs")[2], f"revoked.*xce login {URL}")
 
     def test_every_api_server_follows_a_revocation_at_once(self):
@@ -226,7 +239,7 @@ class OutsideTest(LoggedIn):
             for address in world.API_SERVERS.values()
         )
         self.assertEqual(laptop.run(calls), "200 200 ")
-        wait_until("it is listed", lambda: "once" in cluster.xce("token", "list", "--user", "ann"))
+        await_listing("once")
         laptop.run(calls)
         cluster.xce("token", "revoke", "--user", "ann", "once")
         self.assertEqual(laptop.run(calls), "401 401 ")
@@ -244,7 +257,7 @@ class OutsideTest(LoggedIn):
         laptop.run("cat >client.py", program)
         client = self.start("exec python3 -B client.py")
         self.assertEqual(self.exchange(client, "ask"), "True")
-        cluster.xce("token", "revoke", "--user", "ann", self._testMethodName)
+        revoke(self._testMethodName)
         self.assertIn("revoked", self.exchange(client, "ask"))
         self.assertEqual(laptop.log_in(cluster.token())[0], 0)
         wait_until("it is accepted again", lambda: self.exchange(client, "ask") == "True")
@@ -266,7 +279,7 @@ class OutsideTest(LoggedIn):
         command += [f"--tls-key={pair}", f"--tls-ca={world.SITE}/pki/ca.crt", "queues"]
         ask = partial(subprocess.run, command, env=cluster.launcher.env, capture_output=True)
         self.assertEqual(ask().returncode, 0)
-        cluster.xce("token", "revoke", "--user", "ann", self._testMethodName)
+        revoke(self._testMethodName)
         self.assertIn(b"the token was revoked", ask().stderr)
 
     def test_a_killed_command_frees_its_allocation(self):

@@ -17,8 +17,10 @@ BEAT = "srun sh -c 'while :; do echo $XCE_ATTEMPT >> beats.$XCE_JOB_ID; sleep 0.
 
 
 def text_of(name: str) -> str:
-    path = pathlib.Path(name)
-    return path.read_text() if path.exists() else ""
+    try:
+        return pathlib.Path(name).read_text()
+    except (FileNotFoundError, ProcessLookupError):  # a process can leave /proc during the read
+        return ""
 
 
 def output(job_id: int) -> str:

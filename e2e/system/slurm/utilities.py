@@ -44,9 +44,8 @@ def first_task(folder: pathlib.Path) -> None:
 
 
 def job_updates(folder: pathlib.Path) -> None:
-    array = submit(
-        folder, "-H -J updated -a 1-4%1 --wrap 'until [ -e go ]; do sleep 0.2; done; pwd'"
-    )
+    script = "echo $$ > pid.$SLURM_ARRAY_TASK_ID; until [ -e go ]; do sleep 0.2; done; pwd"
+    array = submit(folder, f"-H -J updated -a 1-4%1 --wrap '{script}'")
     (folder / "other").mkdir()
     cases.sh(
         f"scontrol update jobid={array} StdOut=out.%a WorkDir=$PWD/other AdminComment=seen", folder
@@ -59,8 +58,10 @@ def job_updates(folder: pathlib.Path) -> None:
     tasks = [str(int(array) + index) for index in (1, 2, 3)]
     owners = f"scontrol listpids {array} | awk 'NR > 1 {{print $2}}' | sort -nu | xargs"
     eventually(folder, owners, " ".join(tasks))
-    pids = cases.sh(f"scontrol listpids {tasks[0]} | tail -n +2", folder).split()
-    expect_match(folder, f"scontrol pidinfo {pids[0]}", f"Slurm JobId={tasks[0]} ends at")
+    eventually(folder, "grep -sc . other/pid.1", "1")
+    pid = (folder / "other/pid.1").read_text().strip()
+    expect_match(folder, f"scontrol listpids {tasks[0]}", rf"^{pid} +{tasks[0]} ")
+    expect_match(folder, f"scontrol pidinfo {pid}", f"Slurm JobId={tasks[0]} ends at")
     cases.sh("touch other/go", folder)
     eventually(folder, "cat other/out.4", str(folder / "other"))
 
