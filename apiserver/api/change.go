@@ -40,6 +40,14 @@ type write struct {
 	twice     bool // done twice it is something else than done once
 }
 
+// after makes the write depend on the revision that its caller has seen, unless that is 0.
+func (w write) after(seenIndex uint64) write {
+	if seenIndex != 0 {
+		w.request["seen_index"], w.twice = seenIndex, true // a repetition would be refused
+	}
+	return w
+}
+
 type said struct {
 	ID     uint64 `json:"id,omitempty" doc:"ID of the job, array or controller"`
 	Name   string `json:"name,omitempty" doc:"name of the host, queue or user"`

@@ -42,6 +42,8 @@ type hostActionInput struct {
 	Name   string `path:"name" maxLength:"255"`
 	Action string `path:"action" enum:"drain,resume,reboot,cancel_reboot,fenced"`
 	Reason string `query:"reason" maxLength:"1024" doc:"reason for the drain or reboot, shown to users"`
+
+	SeenIndex uint64 `query:"seen_index" doc:"the host's modify_index as you last read it. Only for a drain, which then fails with 409 if it might replace a newer reason."`
 }
 
 type removeHostInput struct {
@@ -64,7 +66,7 @@ func (s *Server) registerHosts(api huma.API) {
 	drain.Description = "A drained host finishes its jobs and gets no new ones. `fenced` confirms that an unreachable host is powered off, so that its jobs end or restart elsewhere."
 	changes(s, api, drain, func(in *hostActionInput) write {
 		twice := in.Action == "reboot" || in.Action == "fenced" // a repetition could fence a later outage
-		return write{"hostctrl", object{"action": in.Action, "name": in.Name, "reason": in.Reason}, said{Name: in.Name, Action: in.Action}, twice}
+		return write{"hostctrl", object{"action": in.Action, "name": in.Name, "reason": in.Reason}, said{Name: in.Name, Action: in.Action}, twice}.after(in.SeenIndex)
 	})
 	s.registerReboots(api)
 	s.registerHostWeights(api)

@@ -31,7 +31,8 @@ type changeReservationInput struct {
 
 type removeReservationInput struct {
 	Once
-	Name string `path:"name" maxLength:"255"`
+	Name      string `path:"name" maxLength:"255"`
+	SeenIndex uint64 `query:"seen_index" doc:"revision of the job list that you last read. The removal then fails with 409 if a job that waits for the reservation is newer or has changed."`
 }
 
 func reservationControl(name, action string, settings object) write {
@@ -61,6 +62,6 @@ func (s *Server) registerReservations(api huma.API) {
 	})
 	changes(s, api, op("remove-reservation", http.MethodDelete, "/{name}", "Remove a reservation",
 		administers(model.RightReservations), http.StatusOK), func(in *removeReservationInput) write {
-		return reservationControl(in.Name, "remove", object{})
+		return reservationControl(in.Name, "remove", object{}).after(in.SeenIndex)
 	})
 }

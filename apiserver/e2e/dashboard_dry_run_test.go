@@ -87,3 +87,35 @@ func TestThePageShowsTheControllersDryRunAndDoesJustThat(t *testing.T) {
 	b.shows("#changes", "Kill array "+busy+": done")
 	b.shows("#job .story", "3 tasks: 3 killed")
 }
+
+func TestThePageLosesNoReasonAndStrandsNoJobThatCameAfterItsWarning(t *testing.T) {
+	s := &site{cluster: newCluster(t)}
+	s.startWorker("--cpus", "4", "--memory-mb", "2048")
+	s.await("", "GET hosts/host1", 200, "")
+	s.must(`POST reservations {"name": "lab", "hosts": ["host1"], "queues": ["default"],
+		"start_time": "2090-01-01T00:00:00Z", "end_time": "2090-01-02T00:00:00Z"}`)
+	lb := s.balance(s.url)
+	b := s.browse()
+	b.do(chromedp.Navigate(lb.URL + "/?view=usage"))
+	b.press("Remove")
+	lb.beforeChange <- func() {
+		s.xce("submit", "--name", "exam", "--reservation", "lab", "--time", "1m", "--workdir", s.dir, "--", "true")
+	}
+	b.confirm()
+	b.shows("#changes .failed", "job 1 waits for reservation 'lab'")
+	b.press("Remove")
+	b.shows("#proposal[open] #proposal-warning", "will be held: exam 1")
+	b.confirm()
+	b.shows("#changes", "Remove reservation lab: done")
+
+	b.visit("?view=host&host=host1")
+	b.press("Drain")
+	lb.beforeChange <- func() { s.xce("drain", "host1", "--reason", "DIMM broken") }
+	b.confirm()
+	b.shows("#proposal[open] #proposal-problem", "host host1 is drained")
+	require.Equal(t, "DIMM broken", s.expect(200, "GET", "hosts/host1", "")["drain_reason"])
+	b.confirm()
+	b.shows("#proposal[open] #proposal-warning", `This replaces the reason "DIMM broken"`)
+	b.confirm()
+	b.shows("#changes", "Drain host1: done")
+}

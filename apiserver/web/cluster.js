@@ -6,7 +6,7 @@ import { hostAddress } from "./parts.js";
 import { propose } from "./proposal.js";
 import { byRack } from "./racks.js";
 import { hidesJobs } from "./rights.js";
-import { drainWarning } from "./warnings.js";
+import { drainWarning, nothingSeen } from "./warnings.js";
 import { ago, count, gpusOf, lapse, memory, since, span } from "./words.js";
 
 const NAMED = 40; // so many hosts have room for their names
@@ -164,7 +164,8 @@ export function showHosts(hosts, chosen) {
 
 // The buttons that drain, resume or reboot a host.
 export function hostActions(host) {
-  const path = `hosts/${encodeURIComponent(host.name)}`;
+  const path = `hosts/${encodeURIComponent(host.name)}`,
+    seen = nothingSeen();
   const drain = () =>
     propose(
       `Drain ${host.name}?`,
@@ -183,9 +184,12 @@ export function hostActions(host) {
       ],
       "Drain",
       (form) => [
-        { name: host.name, path: `${path}/drain?reason=${encodeURIComponent(form.get("reason"))}` },
+        {
+          name: host.name,
+          path: `${path}/drain?reason=${encodeURIComponent(form.get("reason"))}&seen_index=${seen.index}`,
+        },
       ],
-      () => drainWarning(host.name),
+      () => drainWarning(host.name, seen),
     );
   const resume = () =>
     propose(

@@ -17,22 +17,25 @@ export const patiently = (read, tries = 10) =>
   });
 
 /**
- * Returns the jobs on the first `pages` pages, without steps, and whether there are more.
+ * Returns the jobs on the first `pages` pages, without steps, whether there are more, and the
+ * revision of the first page. That is an old one if the browser has kept the page, unless `fresh`.
  * @param {string} query Such as "jobs?state=PENDING". @param {string[]} fields @param {number} pages
- * @returns {Promise<{ jobs: Resource[], more: boolean }>}
+ * @returns {Promise<{ jobs: Resource[], more: boolean, revision: number }>}
  */
-export async function firstPages(query, fields, pages) {
+export async function firstPages(query, fields, pages, fresh = false) {
   const jobs = [];
-  let token = "";
+  let token = "",
+    revision = 0;
   for (let read = 0; read < pages && (read === 0 || token); read++) {
     const path =
       `${query}&steps=none&limit=${PAGE_ROWS}&fields=${fields.join()}` +
       (token && `&page_token=${encodeURIComponent(token)}`);
-    const page = await patiently(() => get(path));
+    const page = await patiently(() => get(path, fresh));
+    revision ||= page.revision;
     jobs.push(...page.jobs);
     token = page.next_page_token || "";
   }
-  return { jobs, more: Boolean(token) };
+  return { jobs, more: Boolean(token), revision };
 }
 
 /**

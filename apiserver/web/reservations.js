@@ -2,18 +2,19 @@
 import { make } from "./dom.js";
 import { propose } from "./proposal.js";
 import { may } from "./rights.js";
-import { reservationWarning } from "./warnings.js";
+import { nothingSeen, reservationWarning } from "./warnings.js";
 
 /** @param {string} name */
 export function removeButton(name) {
-  const request = { name, path: `reservations/${encodeURIComponent(name)}`, method: "DELETE" };
+  const path = `reservations/${encodeURIComponent(name)}`,
+    seen = nothingSeen();
   const onclick = () =>
     propose(
       `Remove reservation ${name}?`,
       "Other jobs can use its hosts.",
       "Remove",
-      [request],
-      () => reservationWarning(name),
+      () => [{ name, path: `${path}?seen_index=${seen.index}`, method: "DELETE" }],
+      () => reservationWarning(name, seen),
     );
   return may("reservations") && [" ", make("button", { type: "button", onclick }, "Remove")];
 }

@@ -6,6 +6,10 @@ import { firstPages } from "./lists.js";
 import { count, kindOf, LIVE, WAITING } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
+/** @typedef {{ index: number }} Seen The revision that a warning describes, for `seen_index`. */
+
+/** Until a warning has been read, a change fails if it would need one. @returns {Seen} */
+export const nothingSeen = () => ({ index: 1 });
 
 const PAGES = 10,
   MAX_NAMED = 5;
@@ -24,19 +28,22 @@ export async function fitWarning({ queue, nodes, cpus, memory_mb, gres }) {
   return reason ? `It would not start: ${reason}.` : "";
 }
 
-/** @param {string} name */
-export async function drainWarning(name) {
+/** @param {string} name @param {Seen} seen */
+export async function drainWarning(name, seen) {
   const host = await get(`hosts/${encodeURIComponent(name)}`);
+  seen.index = host.modify_index;
   if (!host.drained) return "";
   const by = host.drained_by ? ` by ${host.drained_by}` : "",
     reason = host.drain_reason ? ` This replaces the reason "${host.drain_reason}".` : "";
   return `${name} is already drained${by}.${reason}`;
 }
 
-/** @param {string} name */
-export async function reservationWarning(name) {
+/** @param {string} name @param {Seen} seen */
+export async function reservationWarning(name, seen) {
   const fields = ["id", "name", "state", "tasks", "reservation"],
-    { jobs, more } = await firstPages(`jobs?state=${[...WAITING, ...LIVE]}`, fields, PAGES);
+    query = `jobs?state=${[...WAITING, ...LIVE]}`,
+    { jobs, more, revision } = await firstPages(query, fields, PAGES, true);
+  seen.index = revision;
   /** @param {string} kind @param {string} effect */
   const about = (kind, effect) => {
     const own = jobs.filter((job) => job.reservation === name && kindOf(job.state) === kind),

@@ -314,6 +314,8 @@ std::vector<std::string> begin_rules(ApplyContext& context, const Entry& entry) 
     tables.meanings.begin_base(tables.version,
                                is_first_choice ? entry.initial_base_release : BaseRelease::kUnset);
   }
+  if (begins(rule::kPlacedWeights))
+    for (const auto& [name, queue] : tables.queues) record_placed_weights(context, queue);
   if (begins(rule::kOneBehavior)) return upgrade_to_0_8(context);
   return {};
 }

@@ -586,6 +586,8 @@ struct AttemptLog $model $hasEmpty $outOfLine {
   mayBeReplaced @52 :Bool $since("0.8") $public $anyDaemon $json("hidden");
   port @53 :UInt16 $since("0.8") $public $anyDaemon $json("none")
       $description("with free_port: the current attempt's TCP port on its first host; null until it has started");
+  # the billing weights that the current attempt pays, if those of its queue have changed since; empty: the queue's
+  placedWeights @54 :Text $since("0.8") $public $anyDaemon $rare $json("hidden");
 }
 
 # What few jobs ask for.
@@ -1463,6 +1465,8 @@ struct HostCtrl $model $cxxName("HostControl") {
   timeoutS @6 :UInt32 $since("0.5");  # from the order until the host must be healthy again; 0: default
   keepScheduling @7 :Bool $since("0.5");  # jobs may start on a host while it waits
   after @8 :AfterReboot $since("0.5");
+  seenIndex @9 :UInt64 $since("0.8")
+      $description("of drain: fail if the host is drained, and has changed after this revision; 0: never fail");
 }
 
 # Hosts, or cpus of them, that are kept for some users and queues for a time. Jobs of others start there only when they end before
@@ -1514,6 +1518,8 @@ struct ReservationCtrl $model $cxxName("ReservationControl") {
   reservation @1 :Reservation;  # of remove: its name. Of update: a modifyIndex other than 0 must be the current one
   # of update: bits in the order of XCE_RESERVATION_CHANGES; follows from what is given
   mask @2 :UInt32 $since("0.5") $json("hidden");
+  seenIndex @3 :UInt64 $since("0.8")
+      $description("of remove: fail if a job that waits for it has changed after this revision; 0: never fail");
 }
 
 # What one user may have at a time. 0: no limit.

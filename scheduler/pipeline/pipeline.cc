@@ -35,8 +35,10 @@ struct Apply {
 };
 
 // The entry that changed a policy, reservation or queue; 0 for other events. An entry's events for
-// these three are adjacent.
+// these three are adjacent. The jobs that keep a queue's old billing weights belong to its change.
 Index index_of_rule(const Event& event) {
+  if (const auto* const job = std::get_if<Job>(&event))
+    return job->attempts->placed_weights.empty() ? 0 : job->modify_index;
   if (const auto* const policy = std::get_if<Policy>(&event)) return policy->modify_index;
   if (const auto* const reserved = std::get_if<Reservation>(&event)) return reserved->modify_index;
   const auto* const queue = std::get_if<Queue>(&event);

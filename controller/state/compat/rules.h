@@ -287,6 +287,8 @@ inline constexpr Rule kCountLostAttempts{kVersion08};
 inline constexpr Rule kHostsSetDown{kVersion08};
 // A job waits for an ended dependency that may still be running (unfenced.h).
 inline constexpr Rule kDependentsAwaitProof{kVersion08};
+// An attempt's record has the billing weights that it pays, once its queue has others.
+inline constexpr Rule kPlacedWeights{kVersion08};
 
 }  // namespace rule
 

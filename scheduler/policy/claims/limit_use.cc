@@ -30,7 +30,7 @@ const Use& LimitUse::staying(const Holder& holder, int64_t time_ms) {
     for (const JobId id : view_.running().jobs_of(holder)) {
       const JobRecord& job = *view_.find(id);
       const int64_t ends_ms = view_.jobs().latest_end_ms(job);
-      JobUse use = view_.usage().use_of(job.key, job.held());
+      JobUse use = view_.usage().use_of(job);
       all.add(use, /*counts_hosts=*/true);
       ends.jobs.emplace(ends_ms == 0 ? kNever : ends_ms, std::move(use));
     }

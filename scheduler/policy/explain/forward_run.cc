@@ -119,7 +119,7 @@ void ForwardRun::charge_budgets(const JobRecord& job) {
   });
   const int64_t held_s = std::max<int64_t>((now_ms_ - job.placed_ms) / 1000 - job.suspended_s, 0);
   for (Policy& policy : charged) {
-    add_used(view_.usage().use_of(job.key, job.allocs).rates, held_s, &used_of(policy));
+    add_used(view_.usage().use_of(job).rates, held_s, &used_of(policy));
     view_.put_policy(policy);
   }
 }
@@ -137,6 +137,7 @@ void ForwardRun::requeue(JobId id) {
     job->start_ms = job->running_ms = job->checkpoint_ms = 0;
     job->held_s = job->suspended_s = job->evicted = 0;
     job->allocs.clear();
+    job->placed_weights.clear();
     if (job->queue_keys) job->key = job->queue_keys->front();
     if (!is_victim || !job->loses_place) return;
     lose_place(job, view_.jobs().last_id());

@@ -154,6 +154,25 @@ TEST(Budgets, StillCoverTheTimeThatHasPassedWhenATimeLimitIsLowered) {
   EXPECT_THAT(s.round(), ElementsAre(3));
 }
 
+TEST(Budgets, ReserveWhatARunningJobPaysAfterItsQueueBecomesCheaper) {
+  Story s;
+  s.host("h1", 100);
+  s.queue("default").billing_weights = "cpu=8";
+  s.put(lab_with_budget("billing", 100));
+  lab_job(&s, 1, 1, 10);
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(1));
+  s.queue("default").billing_weights = "cpu=1";
+  AttemptLog log;
+  log.placed_weights = std::string("cpu=8");
+  s.jobs.at(1).attempts = log;
+  lab_job(&s, 2, 1, 21);
+  lab_job(&s, 3, 1, 20);
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(3));
+  EXPECT_THAT(s.reason(2), HasSubstr("100 reserved by running jobs"));
+}
+
 TEST(Dispatches, NameTheVersionOfTheJobAndTheNewestRule) {
   Story s;
   s.host("h1", 1);

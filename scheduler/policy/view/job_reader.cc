@@ -142,6 +142,7 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   record->paused = is_paused(job);
   record->in_epilog = is_completing(job);
   record->lent_cpus = job.attempts->lent_cpus;
+  record->placed_weights = job.attempts->placed_weights;
   record->step = spec.step != nullptr;
   record->name_key =
       fnv1a(record->step ? "step\n" + std::to_string(job.id) : spec.user + '\n' + spec.name);

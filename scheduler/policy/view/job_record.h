@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "model/types/command.h"
@@ -98,6 +99,7 @@ struct JobRecord {
   std::vector<Alloc> allocs;
   Rare<std::vector<Alloc>> blocked;         // its footprint, if it is exclusive and holds hosts
   Rare<std::vector<uint32_t>> lent_cpus;    // per allocation
+  Rare<std::string> placed_weights;         // see AttemptLog
   std::shared_ptr<Waits> waits;             // what it waits for, while the controllers say it waits
   std::shared_ptr<const Dispatch> planned;  // decided here, not confirmed
 

@@ -70,9 +70,9 @@ void Usage::charge_past(const Job& job, FairShare* to) {
 }
 
 JobUse Usage::use_of_footprint(const ClassKey& key, const std::vector<Alloc>& footprint,
-                               uint32_t held_s) const {
+                               const BillingWeights& weights, uint32_t held_s) const {
   JobUse use;
-  use.rates = rules_.billing_weights(key.queue).exactly(footprint);
+  use.rates = weights.exactly(footprint);
   use.jobs = 1;
   use.cpus = use.rates[Resources::kCpu];
   use.gpu_ppm = use.rates.ppm(Resources::kGpu);
@@ -88,8 +88,18 @@ JobUse Usage::use_of_footprint(const ClassKey& key, const std::vector<Alloc>& fo
 }
 
 JobUse Usage::use_of(const ClassKey& key, const std::vector<Alloc>& allocs) const {
-  if (key.exclusivity() == Exclusivity::kNone) return use_of_footprint(key, allocs, 0);
-  return use_of_footprint(key, footprint_of(allocs, key.exclusivity(), hosts_), 0);
+  const BillingWeights& weights = rules_.billing_weights(key.queue);
+  if (key.exclusivity() == Exclusivity::kNone) return use_of_footprint(key, allocs, weights, 0);
+  return use_of_footprint(key, footprint_of(allocs, key.exclusivity(), hosts_), weights, 0);
+}
+
+JobUse Usage::use_of(const JobRecord& record) const {
+  return use_of_footprint(record.key, record.footprint(), weights_of(record), record.held_s);
+}
+
+BillingWeights Usage::weights_of(const JobRecord& record) const {
+  if (record.placed_weights.empty()) return rules_.billing_weights(record.key.queue);
+  return BillingWeights::parse(record.placed_weights.get()).value_or(BillingWeights());
 }
 
 JobUse Usage::least_use(const ClassKey& key) const {
@@ -133,7 +143,7 @@ bool Usage::is_outdated(const JobRecord& record) const {
 }
 
 void Usage::count(const JobRecord& record, int by) {
-  const JobUse use = use_of_footprint(record.key, record.footprint(), record.held_s);
+  const JobUse use = use_of(record);
   rules_.each_holder(record.key, [&](const Holder& holder, const Quota& quota) {
     // A sum that wraps would keep the holder's jobs pending for ever.
     XCE_CHECK(by > 0 || rules_.needs_recount() || running_.of(holder).cpus >= use.cpus);
@@ -193,7 +203,8 @@ void Usage::update_charge(JobRecord* record, const Job& job, int64_t now_ms) {
 
 void Usage::charge(JobRecord* record, int64_t from_ms) {
   if (!fair_share_.on() || record->step) return;
-  const double units = this->units(record->key.queue, record->footprint());
+  const double units =
+      this->units(record->key.queue, weights_of(*record).exactly(record->footprint()));
   if (units == record->charged_units) return;
   uncharge(record, from_ms);
   record->charged_units = units;

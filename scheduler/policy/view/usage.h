@@ -46,6 +46,8 @@ class Usage {
   // What a job of this class counts against limits and budgets on these hosts, and at least.
   JobUse use_of(const ClassKey& key, const std::vector<Alloc>& allocs) const;
   JobUse least_use(const ClassKey& key) const;
+  // The same for a job that holds hosts, at the billing weights from when it was placed.
+  JobUse use_of(const JobRecord& record) const;
   // Stores the footprint of a running job in its record. True: it can change with the hosts.
   bool measure(JobRecord* record) const;
   bool is_outdated(const JobRecord& record) const;
@@ -83,11 +85,12 @@ class Usage {
 
  private:
   void charge_past(const Job& job, FairShare* to);
+  BillingWeights weights_of(const JobRecord& record) const;
   uint32_t gpu_price() const;
   double with_gpus(NameId queue, double billing, double gpus) const;
   double units(NameId queue, const Resources& rates) const;
   JobUse use_of_footprint(const ClassKey& key, const std::vector<Alloc>& footprint,
-                          uint32_t held_s) const;
+                          const BillingWeights& weights, uint32_t held_s) const;
 
   Names& names_;
   const SiteRules& rules_;

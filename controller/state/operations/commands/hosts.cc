@@ -228,11 +228,15 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
       (internal && command.who.role != Role::kController))
     return refuse(code::kHostControlNeedsAdmin());
   if (Result r = check_reboot_options(control); r.status) return r;
+  if (control.seen_index != 0 && control.action != HostAction::kDrain)
+    return refuse(code::kSeenIndexMisplaced());
   if (about_reboots) return control_reboots(context, command.who, control);
   Host* host = context.tables.hosts.find(control.name);
   if (!host) return refuse(code::kNoSuchHost(control.name));
   switch (control.action) {
     case HostAction::kDrain: {
+      if (control.seen_index != 0 && host->drained && host->modify_index > control.seen_index)
+        return refuse(code::kDrainOutdated(control.name));
       const CodedText reason = unless_empty(code::kDrainedByAdmin, control.reason);
       fail_start(context, *host, code::kPoolHostFaulty(control.name, reason.text()));
       drain_for_user(context, *host, reason, owner_of(command.who), command.who.uid);

@@ -178,6 +178,22 @@ TEST(Host, ItsNameBelongsToTheWorkerThatJoinedFirst) {
   EXPECT_EQ(c.join_host("n1", 4, 1000, 2, {}, 8), "ok: host n1 UP 0/4");
 }
 
+TEST(Host, ADrainReplacesOnlyAReasonThatItsCallerHasSeen) {
+  Cluster c;
+  c.running();
+  HostControl drain{HostAction::kDrain, "n1", "DIMM"};
+  drain.seen_index = 1;
+  EXPECT_EQ(c.run(root(), drain).status, 0) << "the host has changed, but has no reason to lose";
+  drain.reason = "fan";
+  EXPECT_EQ(c.says(root(), drain), "STALE: ");
+  EXPECT_EQ(c.state.hosts().at("n1").drain_reason, "DIMM");
+  drain.seen_index = c.state.hosts().at("n1").modify_index;
+  EXPECT_EQ(c.run(root(), drain).status, 0);
+  EXPECT_EQ(c.state.hosts().at("n1").drain_reason, "fan");
+  drain.action = HostAction::kResume;
+  EXPECT_EQ(c.says(root(), drain), "INVALID: ");
+}
+
 TEST(Host, AFaultDrainsItUntilItsWorkerTakesItBack) {
   Cluster c;
   EXPECT_EQ(c.join_host("n1", 4, 1000, 1, {}, 7, "disk full"), "ok: host n1 DRAINED 0/4");

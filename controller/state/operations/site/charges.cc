@@ -123,6 +123,12 @@ bool is_metered(const Tables& tables, const Job& job) {
   return tables.ledger.meters().count(job.id) != 0;
 }
 
+void set_placed_weights(Job& job, std::string weights) {
+  AttemptLog log = job.attempts;
+  log.placed_weights = std::move(weights);
+  job.attempts = std::move(log);
+}
+
 void start_meter(Tables& tables, const Job& job, int64_t from_ms) {
   tables.ledger.start(
       job.id, ledger_key_of(tables, job.spec), billing_weights_of(tables, job.spec),
@@ -190,6 +196,7 @@ void repair_charges(Tables& tables) {
   }
   each_unmetered_attempt(tables, [&](const Job& job) {
     start_meter(tables, job, tables.now_ms);
+    if (!job.attempts->placed_weights.empty()) set_placed_weights(tables.jobs.at(job.id), "");
     if (job.attempts->paused_at_ms != 0 || is_completing(job)) ledger.pause(job.id, now);
   });
 }
@@ -304,6 +311,22 @@ void keep_charge_so_far(ApplyContext& context, const Job& job) {
   pause_charge(context, job);  // held_seconds() shortens only the last span
   resume_charge(context, job);
   if (paused) pause_charge(context, job);
+}
+
+void record_placed_weights(ApplyContext& context, const Queue& queue) {
+  Tables& tables = context.tables;
+  for (const JobId id : tables.jobs.of_queue(queue.name)) {
+    context.count_progress();
+    const auto meter = tables.ledger.meters().find(id);
+    if (meter == tables.ledger.meters().end()) continue;
+    Job& job = tables.jobs.at(id);
+    std::string weights;
+    if (const std::string& paid = meter->second.weights; paid != queue.billing_weights)
+      weights = paid.empty() ? "cpu=1" : paid;
+    if (job.spec.queue != queue.name || job.attempts->placed_weights.get() == weights) continue;
+    set_placed_weights(job, std::move(weights));
+    context.touch(job);
+  }
 }
 
 void outdate_budget_decisions(ApplyContext& context, const JobSpec& spec) {

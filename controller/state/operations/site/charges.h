@@ -57,6 +57,10 @@ void resume_charge(ApplyContext& context, const Job& job);
 // Call before a running job's time limit changes, so that a lower limit cannot reduce its bill.
 void keep_charge_so_far(ApplyContext& context, const Job& job);
 
+// Call with a queue's new billing weights, under rule::kPlacedWeights. Its running attempts still pay
+// the old ones, which the scheduler needs to reserve their budgets.
+void record_placed_weights(ApplyContext& context, const Queue& queue);
+
 // Call when a running job may cost more than the scheduler has reserved for it. Any start that the
 // scheduler has decided under the job's budgets, and that is not applied yet, becomes stale.
 void outdate_budget_decisions(ApplyContext& context, const JobSpec& spec);

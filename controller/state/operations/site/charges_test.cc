@@ -172,6 +172,31 @@ TEST_F(ChargedTime, AnAttemptKeepsItsPricesAlsoWhenItLosesAHost) {
   EXPECT_EQ(used_seconds(used_of(c.state.policies().at("account lab")), "billing"), 310u);
 }
 
+TEST_F(ChargedTime, AnAttemptShowsItsPricesOnceTheQueueHasOthers) {
+  const auto price = [this](const char* weights) {
+    Queue queue;
+    queue.billing_weights = weights;
+    c.change_queue(bit_of(QueueChange::billing_weights), queue);
+  };
+  const auto weights_of = [this](JobId id) { return c.job(id).attempts->placed_weights.get(); };
+  const JobId id = c.start(AttemptCluster::job_with(true, Recovery()));
+  EXPECT_EQ(weights_of(id), "");
+  price("cpu=8");
+  EXPECT_EQ(weights_of(id), "cpu=1");
+  price("");
+  EXPECT_EQ(weights_of(id), "");
+  ConfigChange change;
+  change.put.queues = {c.state.queues().at("default")};
+  change.put.queues[0].billing_weights = "cpu=2";
+  ASSERT_EQ(c.run(root(), change).message, "");
+  EXPECT_EQ(weights_of(id), "cpu=1");
+  c.silence("n2");
+  c.give_up(HostAction::kRemoveLost, "n2");
+  c.end(id, JobState::kKilled);
+  ASSERT_EQ(c.job(id).state, JobState::kPending);
+  EXPECT_EQ(weights_of(id), "");
+}
+
 TEST_F(ChargedTime, AResetAffectsFairShareButNotTheBill) {
   place(0);
   c.pass(100'000);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "controller/state/compat/grace_time.h"
+#include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/config_check.h"
 #include "controller/state/operations/site/counted_reservations.h"
 #include "controller/state/operations/site/locations.h"
@@ -33,6 +34,8 @@ void store_record(ApplyContext& context, const Queue& given) {
   next.running = queue.running;
   if (!context.tables.follows(rule::kOneBehavior))
     next.grace_time_is_notice = grace_time_becomes_notice(queue, next, /*mask=*/0);
+  if (next.billing_weights != queue.billing_weights && context.tables.follows(rule::kPlacedWeights))
+    record_placed_weights(context, next);
   context.touch(queue = std::move(next));
 }
 

@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "controller/state/compat/grace_time.h"
 #include "controller/state/compat/queue_changes.h"
+#include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/preemption_rights.h"
 #include "model/accounting/budget.h"
 #include "model/codes/job_limits.h"
@@ -115,6 +116,8 @@ Result update(ApplyContext& context, Queue& queue, const Queue& given, uint64_t 
   if (!context.tables.follows(rule::kOneBehavior))
     to.grace_time_is_notice =
         given.grace_time_is_notice || grace_time_becomes_notice(queue, to, mask);
+  if (to.billing_weights != queue.billing_weights && context.tables.follows(rule::kPlacedWeights))
+    record_placed_weights(context, to);
   queue = std::move(to);
   if ((mask & bit_of(QueueChange::is_default)) && given.is_default) make_default(context, queue);
   context.touch(queue);

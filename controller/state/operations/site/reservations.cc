@@ -10,6 +10,7 @@
 #include "controller/state/operations/site/reservation_terms.h"
 #include "controller/state/tables/tables.h"
 #include "model/accounting/inheritance.h"
+#include "model/codes/jobs.h"
 #include "model/codes/site.h"
 #include "model/fit/time_limit.h"
 #include "model/types/reservation.h"
@@ -143,6 +144,22 @@ bool is_inside_reservation(const Tables& tables, const JobSpec& spec,
                      [named](const Alloc& alloc) { return reserves_host(*named, alloc.host); });
 }
 
+// The removal holds the jobs that wait for the reservation.
+Result check_waiting_jobs_were_seen(const Tables& tables, const ReservationControl& control) {
+  if (control.seen_index == 0) return {};
+  const std::string& name = control.reservation.name;
+  for (const JobState state : {JobState::kPending, JobState::kHeld}) {
+    for (const JobId id : tables.jobs.of_state(state)) {
+      tables.count_progress();
+      const Job* const job = tables.jobs.all().at(id);  // null for most steps
+      if (job != nullptr && job->modify_index > control.seen_index &&
+          job->spec.options->reservation == name)
+        return refuse(code::kReservationRemovalOutdated(id, name));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 const Reservation* named_reservation(const Tables& tables, const JobSpec& spec) {
@@ -175,10 +192,13 @@ Result control_reservation(ApplyContext& context, const Command& command,
   const std::string& name = control.reservation.name;
   auto& reservations = context.tables.reservations;
   if (control.action == ReservationAction::kRemove) {
-    if (reservations.erase(name) == 0) return refuse(code::kReservationNotFound(name));
+    if (reservations.count(name) == 0) return refuse(code::kReservationNotFound(name));
+    if (Result r = check_waiting_jobs_were_seen(context.tables, control); r.status) return r;
+    reservations.erase(name);
     context.reservations_removed.insert(name);
     return {};
   }
+  if (control.seen_index != 0) return refuse(code::kSeenIndexMisplaced());
   if (control.action == ReservationAction::kUpdate) return update_reservation(context, control);
   return create_reservation(context, control.reservation);
 }

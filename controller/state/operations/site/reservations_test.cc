@@ -78,6 +78,17 @@ TEST_F(Reservations, AreMadeTakenBackAndEndByThemselves) {
   EXPECT_EQ(c.says(controller(), Tick{}), "ok: reservation r gone");
 }
 
+TEST_F(Reservations, AreNotRemovedUnderAJobThatTheCallerHasNotSeen) {
+  c.run(root(), make("r", {"n1"}, 1'500'000, 2'000'000, {"alice"}));
+  const JobId id = c.run(alice(), job_in("r")).job;
+  ReservationControl control = removal("r");
+  control.seen_index = c.job(id).modify_index - 1;
+  EXPECT_EQ(c.says(root(), control), "STALE: ");
+  ++control.seen_index;
+  c.run(alice(), a_job());
+  EXPECT_THAT(c.says(root(), control), testing::HasSubstr("reservation r gone"));
+}
+
 TEST_F(Reservations, RefuseWhatMakesNoSenseAndSayWhy) {
   const auto refused = [&](const ReservationControl& control) {
     const Result result = c.run(root(), control);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/compat/rules.h"
 #include "e2e/sim/fault_sim/system/gpu_usage_checks.h"
 #include "e2e/sim/fault_sim/system/pools.h"
 #include "e2e/sim/fault_sim/system/racks.h"
@@ -215,12 +216,19 @@ std::optional<AdminRequest> use_reservation(Caller& caller) {
   return std::nullopt;
 }
 
+// Half of the requests depend on the present revision, as those of the dashboard do.
+Index seen_index(const Caller& caller) {
+  const Index applied = caller.scene.state.applied();
+  return caller.scene.state.version() >= state::kVersion08 && applied % 2 == 0 ? applied : 0;
+}
+
 AdminRequest change_reservation(Caller& caller) {
   ReservationControl control;
   Reservation& window = control.reservation;
   window.name = kReservationName;
   if (caller.random.one_in(3)) {
     control.action = ReservationAction::kRemove;
+    control.seen_index = seen_index(caller);
     return {control, "remove the reservation"};
   }
   window.hosts = {some_host(caller)};
@@ -278,7 +286,9 @@ AdminRequest control_host(Caller& caller) {
   const std::string name = some_host(caller);
   const bool must_stay = choice.first == HostAction::kRemove && awaits_adoption(caller.scene, name);
   const auto [action, verb] = must_stay ? kChoices[0] : choice;
-  return {HostControl{action, name, "maintenance"}, verb + name};
+  HostControl control{action, name, "maintenance"};
+  if (action == HostAction::kDrain) control.seen_index = seen_index(caller);
+  return {control, verb + name};
 }
 
 AdminRequest toggle_block(Caller& caller) {

@@ -99,6 +99,7 @@ void clear_attempt(Job& job) {
     log.first_failure.clear();
     log.output_start.clear();
     log.port = 0;
+    log.placed_weights.clear();
     log.gpu_usage.clear();
     log.outcome = JobState::kPending;
     log.outcome_why = Why::kNone;
