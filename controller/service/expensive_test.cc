@@ -220,6 +220,7 @@ TEST_F(LargeCluster, ArraysDependenciesAndCalendarsCostAFixedAmount) {
   ASSERT_NE(first, 0U);
   JobSpec dependent = plain;
   std::vector<Dependency> dependencies;
+  dependencies.reserve(100'000);
   for (JobId i = 0; i < 100'000; ++i) dependencies.push_back({DependencyKind::kAfterOk, first + i});
   dependent.dependencies = std::move(dependencies);
   EXPECT_EQ(send(ann, dependent).status, 0);

@@ -69,6 +69,7 @@ int within_rate(const Call& call) {
 JobSpec sleeping_job(size_t environment_bytes) {
   constexpr size_t kVariableBytes = 200;
   std::vector<std::string> environment;
+  environment.reserve(environment_bytes / kVariableBytes);
   for (size_t i = 0; i < environment_bytes / kVariableBytes; ++i)
     environment.push_back(absl::StrCat("V", i, "=", std::string(kVariableBytes, 'x')));
   JobSpec spec;

@@ -16,7 +16,7 @@ namespace {
 
 absl::StatusOr<ApiToken> record_of_token(const std::string& token) {
   constexpr size_t kIdDigits = 16;
-  const absl::Status invalid = absl::InternalError("the new token has an unknown format");
+  absl::Status invalid = absl::InternalError("the new token has an unknown format");
   const std::vector<std::string> parts = absl::StrSplit(token, '.');
   std::string payload;
   if (parts.size() != 3 || !absl::WebSafeBase64Unescape(parts[1], &payload)) return invalid;

@@ -83,7 +83,7 @@ absl::Status with_stream(const CallCluster& call, const StreamTarget& target,
                                            ? connect(*answer, kConnectMs)
                                            : absl::UnavailableError(answer.status().message());
     const bool was_refused = !stream.ok();
-    last = was_refused ? stream.status() : use(*std::move(stream));
+    last = was_refused ? absl::Status(stream.status()) : use(*std::move(stream));
     if (absl::IsUnavailable(last)) {
       absl::SleepFor(absl::Milliseconds(kPauseAfterLossMs * losses++));
     } else if ((was_refused || absl::IsNotFound(last)) && answer->host != target.host) {

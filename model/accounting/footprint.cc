@@ -34,7 +34,8 @@ std::vector<Alloc> footprint_of(const std::vector<Alloc>& allocs, Exclusivity ex
   footprint.reserve(allocs.size());
   for (const Alloc& alloc : allocs) {
     std::optional<Alloc> whole = hosts.whole_host(alloc.host);
-    footprint.push_back(whole ? with_shards(*std::move(whole), shards_in(alloc.gres)) : alloc);
+    footprint.push_back(whole ? with_shards(*std::move(whole), shards_in(alloc.gres))
+                              : Alloc(alloc));
   }
   if (exclusivity == Exclusivity::kHosts || allocs.empty()) return footprint;
   std::set<std::string_view> own;

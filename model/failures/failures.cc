@@ -53,6 +53,7 @@ void ArrayFailures::add(const Job& record) {
 
 std::vector<FailureGroup> ArrayFailures::groups() const {
   std::vector<FailureGroup> all;
+  all.reserve(by_cause_.size());
   for (const auto& [cause, group] : by_cause_) all.push_back(group);
   std::stable_sort(all.begin(), all.end(),
                    [](const FailureGroup& a, const FailureGroup& b) { return a.tasks > b.tasks; });

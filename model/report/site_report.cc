@@ -196,6 +196,7 @@ double Figures::hours(const std::string& measure, const std::string& resource) c
 
 std::vector<std::string> Figures::resources() const {
   std::vector<std::string> names;
+  names.reserve(by_resource.size());
   for (const auto& [resource, measures] : by_resource) names.push_back(resource);
   absl::c_stable_partition(names, [](const std::string& name) { return name != "billing"; });
   return names;

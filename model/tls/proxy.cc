@@ -141,10 +141,10 @@ namespace {
 
 // `depth` is the number of proxy certificates before the one from the authority.
 absl::StatusOr<CertIdentity> holder_of(const std::vector<X509*>& chain, size_t depth) {
-  ASSIGN_OR_RETURN(const CertIdentity owner, parse_cert_uris(uris_of(chain[depth])));
+  ASSIGN_OR_RETURN(CertIdentity owner, parse_cert_uris(uris_of(chain[depth])));
   if (depth == 0) return owner;
   if (owner.role == Role::kScheduler && (depth == kHostDepth || depth == kHostUserDepth)) {
-    ASSIGN_OR_RETURN(const CertIdentity host, host_of(chain[depth - 2], chain[depth - 1]));
+    ASSIGN_OR_RETURN(CertIdentity host, host_of(chain[depth - 2], chain[depth - 1]));
     if (depth == kHostDepth) return host;
     return user_of(chain[0], host);
   }

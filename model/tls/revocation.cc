@@ -102,7 +102,7 @@ absl::StatusOr<std::string> sign_list(const std::string& dir, const Revocations&
        X509_CRL_set1_lastUpdate(crl.get(), time_of(now_s).get()) == 1 &&
        X509_CRL_set1_nextUpdate(crl.get(), time_of(now_s + kCaDays * kDayS).get()) == 1 &&
        X509_CRL_sort(crl.get()) == 1 && X509_CRL_sign(crl.get(), ca_key.get(), EVP_sha256()) > 0;
-  const std::string pem =
+  std::string pem =
       ok ? pem_of([&](BIO* bio) { return PEM_write_bio_X509_CRL(bio, crl.get()); }) : "";
   if (pem.empty()) return openssl_error("creating the revocation list");
   return pem;

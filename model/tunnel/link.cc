@@ -21,6 +21,7 @@ std::string LinkName::request(const std::string& host, const std::vector<uint16_
 std::vector<uint16_t> LinkName::step_ports() const {
   constexpr uint64_t kChoices = 8, kStride = 127, kPorts = kLastStepPort - kFirstStepPort + 1;
   std::vector<uint16_t> ports;
+  ports.reserve(kChoices);
   for (uint64_t i = 0; i < kChoices; ++i)
     ports.push_back(
         static_cast<uint16_t>(kFirstStepPort + (number % kPorts + i * kStride) % kPorts));

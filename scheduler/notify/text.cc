@@ -66,7 +66,8 @@ std::string mail_header(std::string_view name, std::string_view line) {
   const size_t word_bytes = (kEncodedLineBytes - header.size() - kEmptyWord.size()) / 4 * 3;
   while (!line.empty()) {
     const size_t length = std::max<size_t>(utf8::cut(line, word_bytes).size(), 1);
-    absl::StrAppend(&header, " =?UTF-8?B?", absl::Base64Escape({line.data(), length}), "?=\n");
+    absl::StrAppend(&header, " =?UTF-8?B?", absl::Base64Escape(std::string(line, 0, length)),
+                    "?=\n");
     line.remove_prefix(length);
   }
   return header;

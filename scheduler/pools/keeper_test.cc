@@ -74,7 +74,7 @@ class KeeperTest : public ::testing::Test {
 };
 
 TEST_F(KeeperTest, CallsStartOnceAndOnlyAfterTheIntentIsInTheLog) {
-  const std::string key = intend(&keeper);
+  intend(&keeper);
   const auto members = std::exchange(record.members, {});
   EXPECT_EQ(step(), "list");
   record.members = members;

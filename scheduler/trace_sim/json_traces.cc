@@ -147,7 +147,7 @@ int64_t number_of(const std::string& name, std::map<std::string, int64_t>* known
 absl::StatusOr<Trace> parse_history(std::string_view text, const std::string& file) {
   Trace trace;
   std::map<std::string, int64_t> users, accounts;
-  const absl::Status status = each_item(text, file, "jobs", [&](const json& item) {
+  absl::Status status = each_item(text, file, "jobs", [&](const json& item) {
     if (member<double>(item, "step_of") != 0) return;
     const int64_t start_s = time_s_in(item, "start_time"), end_s = time_s_in(item, "end_time");
     if (start_s == 0 || end_s < start_s) {
@@ -174,7 +174,7 @@ absl::StatusOr<Trace> parse_history(std::string_view text, const std::string& fi
 absl::StatusOr<std::vector<TraceHost>> parse_json_hosts(std::string_view text,
                                                         const std::string& file) {
   std::vector<TraceHost> hosts;
-  const absl::Status status = each_item(text, file, "hosts", [&hosts](const json& item) {
+  absl::Status status = each_item(text, file, "hosts", [&hosts](const json& item) {
     hosts.push_back({required_text(item, "name"), member<std::string>(item, "location"),
                      amount_in(item, "cpus"),
                      static_cast<uint64_t>(number_in(item, "memory_mb", kLargestTraceNumber)),
@@ -188,7 +188,7 @@ absl::StatusOr<std::vector<TraceHost>> parse_json_hosts(std::string_view text,
 absl::StatusOr<std::vector<TraceFault>> parse_faults(std::string_view text,
                                                      const std::string& file) {
   std::vector<TraceFault> faults;
-  const absl::Status status = each_item(text, file, "faults", [&faults](const json& item) {
+  absl::Status status = each_item(text, file, "faults", [&faults](const json& item) {
     const auto type = required_text(item, "event_type");
     if (type != "fault_start" && type != "fault_end") {
       throw std::range_error("event_type must be fault_start or fault_end");

@@ -268,6 +268,7 @@ int64_t level_in(const Host& host) {
 
 std::vector<std::string> names_in(const HostRow& row) {
   std::vector<std::string> names;
+  names.reserve(row.hosts.size());
   for (const Host* host : row.hosts) names.push_back(host->attrs.name);
   std::sort(names.begin(), names.end(), is_before);
   return names;

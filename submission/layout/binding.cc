@@ -85,6 +85,7 @@ std::vector<uint32_t> Binding::of_task(uint32_t task, uint32_t count) const {
   if (kind_ == kSingle) return {task / number_ % count};
   const uint32_t each = kind_ == kAll ? count : std::min(number_, count);
   std::vector<uint32_t> numbers;
+  numbers.reserve(each);
   for (uint32_t i = 0; i < each; ++i) numbers.push_back((task * each + i) % count);
   std::sort(numbers.begin(), numbers.end());
   return numbers;

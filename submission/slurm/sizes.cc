@@ -256,7 +256,7 @@ absl::StatusOr<std::string> gpu_binding_of(const Given& given) {
 }
 
 absl::StatusOr<std::string> cpu_binding_of(const Given& given) {
-  const std::string type = binding_type(absl::AsciiStrToLower(given.text("cpu-bind")));
+  std::string type = binding_type(absl::AsciiStrToLower(given.text("cpu-bind")));
   if (type == "none" || type == "no") return "none";
   // Each task gets its own neighboring CPUs, which lie within one socket where they can.
   for (const char* level : {"", "rank", "threads", "thread", "cores", "core", "sockets", "socket",

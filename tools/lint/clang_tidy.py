@@ -24,7 +24,7 @@ import combine
 
 _CONFIG = toolbox.CONFIG.parents[2] / ".clang-tidy"
 _FINDING = r"^(\S[^:\n]*):\d+:\d+: (?:error|warning): "
-_MAX_FILES_PER_UNIT = 25
+_MAX_FILES_PER_UNIT = 80
 _TEST_MACROS = {"TEST(", "TEST_F(", "TEST_P("}  # They look like file-local functions.
 
 
@@ -72,12 +72,12 @@ def _analyse_file(path: str, common_flags: list[str]) -> _Report:
     cxx = ["-xc++", "-std=c++17", "-fdelayed-template-parsing"]
     flags = ["-xc", "-std=gnu11"] if path.endswith(".c") else cxx
     flags += common_flags
-    rule = toolbox.output_of(["clang-14", "-M", *flags, path]).replace("\\\n", " ")
+    rule = toolbox.output_of(["clang-22", "-M", *flags, path]).replace("\\\n", " ")
     inputs = [os.path.normpath(name) for name in shlex.split(rule.partition(": ")[2])]
     digests = [toolbox.digest(p) for p in (__file__, str(_CONFIG), *inputs)]
     cached = _cache_path(digests + flags + inputs)
     if not cached.exists():
-        command = ["clang-tidy-14", "--quiet", f"--config-file={_CONFIG}", path, "--", *flags]
+        command = ["clang-tidy-22", "--quiet", f"--config-file={_CONFIG}", path, "--", *flags]
         reported = findings.parse(toolbox.run(command), _FINDING)
         toolbox.write_atomically(cached, "".join(finding.text + "\n" for finding in reported))
     output = cached.read_text("utf-8")

@@ -31,7 +31,7 @@ wanted_packages() { # PURPOSE
     fuzz) echo clang-14 libfuzzer-14-dev libclang-rt-14-dev ;;
   esac
   if [ "$1" = lint ] || [[ $system = debian-12 && -n ${XCE_INSTALL_LINTERS:-} ]]; then
-    echo clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev python3-venv shellcheck shfmt zstd
+    echo clang-format-14 clang-tidy-22 libclang-rt-22-dev python3-venv shellcheck shfmt zstd
   fi
   command -v npm >/dev/null || echo npm
   # For the test of the deployment page. The package conflicts with systemd, which has the program.

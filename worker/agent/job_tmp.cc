@@ -55,7 +55,7 @@ std::string JobTmp::link_of(const PreparedJob& job) const {
 
 absl::StatusOr<std::string> JobTmp::create(const PreparedJob& job, const ShepherdSpec& spec) {
   const std::string link = link_of(job);
-  if (const std::string known = linked_directory(link); !known.empty()) {
+  if (std::string known = linked_directory(link); !known.empty()) {
     // The job may have deleted it, and another user may then have taken its name.
     struct stat found {};
     if (lstat(known.c_str(), &found) == 0 && S_ISDIR(found.st_mode) &&
@@ -74,7 +74,7 @@ absl::StatusOr<std::string> JobTmp::create(const PreparedJob& job, const Shepher
   if ((add_link() || (mkdir(links_.c_str(), 0700) == 0 && add_link())) &&
       (!spec.run_as || lchown(path.c_str(), spec.uid, spec.gid) == 0))
     return path;
-  const absl::Status status = failure();
+  absl::Status status = failure();
   rmdir(path.c_str());
   return status;
 }

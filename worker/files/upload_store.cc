@@ -124,12 +124,12 @@ absl::Status UploadStore::add_content(
 absl::StatusOr<std::string> UploadStore::add_snapshot(std::string_view manifest) const {
   ContentHash hash;
   hash.add(manifest);
-  const std::string id = hash.finish().substr(0, kSnapshotIdDigits);
+  std::string id = hash.finish().substr(0, kSnapshotIdDigits);
   std::string partial = root_ + "/snapshots/partial-XXXXXX";
   UniqueFd file(mkostemp(partial.data(), O_CLOEXEC));
   if (!file || !write_all(file.get(), manifest) || fsync(file.get()) != 0 ||
       std::rename(partial.c_str(), (root_ + "/snapshots/" + id).c_str()) != 0) {
-    const absl::Status error = file_error("write to", root_);
+    absl::Status error = file_error("write to", root_);
     unlink(partial.c_str());
     return error;
   }

@@ -24,6 +24,7 @@ using service::testing::Meter;
 std::vector<std::string> numbered(const std::string& before, size_t count,
                                   const std::string& after) {
   std::vector<std::string> texts;
+  texts.reserve(count);
   for (size_t i = 0; i < count; ++i) texts.push_back(StrCat(before, i, after));
   return texts;
 }

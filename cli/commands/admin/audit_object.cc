@@ -33,7 +33,7 @@ absl::StatusOr<std::string> audited_job(Session& session, const std::string& id)
 absl::StatusOr<std::string> audit_object_of(Session& session, const std::string& text) {
   if (text.empty()) return text;
   const std::vector<std::string> words = absl::StrSplit(text, ' ', absl::SkipEmpty());
-  const std::string kind = words.empty() ? "" : words[0];
+  std::string kind = words.empty() ? "" : words[0];
   if (std::find(std::begin(kAuditKinds), std::end(kAuditKinds), kind) == std::end(kAuditKinds))
     return absl::InvalidArgumentError(absl::StrCat("--object must begin with one of ",
                                                    absl::StrJoin(kAuditKinds, ", "),

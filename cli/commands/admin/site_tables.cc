@@ -48,6 +48,7 @@ std::string site_table(const report::SiteReport& report) {
   const std::vector<std::string> measures = shown_measures(report);
   const bool has_attempts = topic.book != LedgerBook::kCapacity;
   std::vector<Column> columns;
+  columns.reserve(report.query.by.size());
   for (const std::string& group : report.query.by)
     columns.push_back({absl::AsciiStrToUpper(group)});
   if (has_attempts) columns.push_back({"ATTEMPTS", Align::kRight});
@@ -73,6 +74,7 @@ std::string site_table(const report::SiteReport& report) {
   };
   for (const report::SiteRow& row : report.rows) {
     std::vector<Cell> names;
+    names.reserve(row.names.size());
     for (const std::string& name : row.names)
       names.emplace_back(name.empty() ? "(none)" : printable(name));
     add(std::move(names), row);

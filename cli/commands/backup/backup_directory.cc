@@ -105,7 +105,7 @@ absl::Status BackupDirectory::check_room(uint64_t bytes) const {
 
 absl::StatusOr<BackupName> BackupDirectory::publish(const std::string& cluster, uint64_t index,
                                                     uint32_t crc) const {
-  const BackupName name{utc_stamp(), backup_series(host_, cluster), index, crc};
+  BackupName name{utc_stamp(), backup_series(host_, cluster), index, crc};
   const std::string path = path_of(file_name_of(name));
   if (rename(partial_path().c_str(), path.c_str()) != 0) return directory_error("write", path);
   RETURN_IF_ERROR(sync_directory_of(path));

@@ -220,6 +220,7 @@ class ConfigPlanner {
     for (const Queue& queue : current_.queues)
       if (queue.is_default) current = record_key(queue);
     std::vector<Queue*> queues;
+    queues.reserve(wanted_.queues.size());
     for (Queue& queue : wanted_.queues) queues.push_back(&queue);
     ASSIGN_OR_RETURN(const bool chosen, choose_default(queues, current));
     if (chosen) return absl::OkStatus();

@@ -110,6 +110,7 @@ absl::Status copy_one(Session& session, const CopyPlace& from, const CopyPlace& 
 
 absl::StatusOr<int> run_cp(const Context& context, const CopyOptions& options) {
   std::vector<CopyPlace> sources;
+  sources.reserve(options.paths.size());
   for (const std::string& text : options.paths) sources.push_back(parse_copy_place(text));
   CopyPlace target = sources.back();
   sources.pop_back();
@@ -127,7 +128,7 @@ absl::StatusOr<int> run_cp(const Context& context, const CopyOptions& options) {
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
   absl::Status failure;
   for (const CopyPlace& source : sources) {
-    const absl::Status status = copy_one(*session, source, target, options.quiet);
+    absl::Status status = copy_one(*session, source, target, options.quiet);
     if (absl::IsUnavailable(status)) return status;
     if (!status.ok()) keep_failure(status, &failure);
   }

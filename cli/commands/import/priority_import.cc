@@ -28,7 +28,7 @@ constexpr const char* kOtherKeys[] = {
 
 // A weight, or a time in seconds.
 absl::StatusOr<uint32_t> number_of(const Setting& setting) {
-  const absl::Status invalid = absl::InvalidArgumentError("invalid value '" + setting.value + "'");
+  absl::Status invalid = absl::InvalidArgumentError("invalid value '" + setting.value + "'");
   if (absl::StartsWithIgnoreCase(setting.key, "PriorityWeight")) {
     uint32_t weight = 0;
     if (!absl::SimpleAtoi(setting.value, &weight)) return invalid;

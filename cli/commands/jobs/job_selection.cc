@@ -15,7 +15,7 @@ constexpr size_t kIdsPerFilter = 500;
 
 absl::StatusOr<std::string> parse_cause(const std::string& text) {
   const size_t colon = text.find(':');
-  const std::string kind = absl::AsciiStrToLower(text.substr(0, colon));
+  std::string kind = absl::AsciiStrToLower(text.substr(0, colon));
   if (colon != std::string::npos && kind == "exit") {
     ASSIGN_OR_RETURN(const int64_t code, parse_number(text.substr(colon + 1), 0, 255));
     return absl::StrCat("exit:", code);

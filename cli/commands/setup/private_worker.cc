@@ -124,7 +124,7 @@ absl::StatusOr<std::string> make_directory(const std::string& dir, bool has_othe
   if (const std::string unsafe = make_data_dir(dir, kind); !unsafe.empty())
     return absl::FailedPreconditionError(unsafe);
   std::error_code error;
-  const std::string path = fs::canonical(dir, error);
+  std::string path = fs::canonical(dir, error);
   if (!error)
     fs::permissions(path, static_cast<fs::perms>(kind.mode), fs::perm_options::add, error);
   if (!error) return path;

@@ -108,7 +108,7 @@ absl::StatusOr<net::Trust> update_files(const RenewalSettings& settings, const n
     return net::replace_key_pair({files.cert, files.key}, {made.certificate, key.secret},
                                  key_owner);
   };
-  if (const absl::Status outdated = check_revives_nothing(settings, made); !outdated.ok()) {
+  if (absl::Status outdated = check_revives_nothing(settings, made); !outdated.ok()) {
     // The controllers may need renewals to start. An authority that was replaced must give none.
     if (renews && net::pki_is_from_signer(made.certificate, read_setup_file(files.ca).value_or("")))
       RETURN_IF_ERROR(install_pair());

@@ -39,7 +39,7 @@ absl::StatusOr<uint64_t> tag_from_0_1(FileSystem* fs, const std::string& data_di
   if (mark.ok()) return 0;
   if (!absl::IsNotFound(mark.status())) return mark.status();
   crash_point("upgrade.before_tag");
-  const absl::Status written = replace_file(fs, data_dir, kTagName, absl::StrCat(own_tag, "\n"));
+  absl::Status written = replace_file(fs, data_dir, kTagName, absl::StrCat(own_tag, "\n"));
   if (!written.ok()) return written;
   crash_point("upgrade.after_tag");
   return own_tag;

@@ -139,6 +139,7 @@ const HeldDevices& HostTable::devices_of(const std::string& host) const {
 
 std::vector<Gres> HostTable::take_devices(const Alloc& alloc) {
   std::vector<Gres> taken;
+  taken.reserve(alloc.gres.size());
   for (const Gres& gres : alloc.gres) taken.push_back({gres.name, devices_[alloc.host].take(gres)});
   return taken;
 }
@@ -171,6 +172,7 @@ void HostTable::release(const Alloc& alloc, JobId job, uint32_t lent_cpus) {
   host->used_cpus -= alloc.cpus - lent_cpus;
   host->used_memory_mb -= alloc.memory_mb;
   std::vector<Gres> freed;
+  freed.reserve(alloc.gres.size());
   for (const Gres& gres : alloc.gres)
     freed.push_back({gres.name, devices_[alloc.host].release(gres)});
   change(host->used_gres, freed, -1);

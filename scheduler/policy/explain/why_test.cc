@@ -31,11 +31,13 @@ class WhyTest : public testing::Test {
   }
   static std::vector<std::string> codes_of(const Explanation& answer) {
     std::vector<std::string> codes;
+    codes.reserve(answer.obstacles.size());
     for (const Reason& reason : answer.obstacles) codes.push_back(reason.words.code());
     return codes;
   }
   std::vector<std::string> changes_of(const Explanation& answer) const {
     std::vector<std::string> changes;
+    changes.reserve(answer.suggestions.size());
     for (const Suggestion& each : answer.suggestions)
       changes.push_back(
           absl::StrCat(each.option, " ", each.value, " in ", (each.start_ms - s.now_ms) / 1000));

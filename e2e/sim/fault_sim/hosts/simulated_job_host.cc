@@ -92,6 +92,7 @@ class SimulatedJobHost final : public worker::JobHost {
   }
   std::vector<Key> scan() override {
     std::vector<Key> keys;
+    keys.reserve(data_.jobs.size());
     for (const auto& [key, directory] : data_.jobs) keys.push_back(key);
     return keys;
   }

@@ -310,6 +310,7 @@ void PlanChecks::check_start(JobId id, int64_t charged_s) {
            !job.spec().options->exclusive_racks;
   };
   if (found == running.end() || !absl::c_all_of(running, is_counted_as_it_is)) return;
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the next line erases it
   const planning::Tenant started = *found;
   running.erase(found);
   planning::Findings found_wrong;
