@@ -1384,7 +1384,8 @@ struct JobCtrl $model $cxxName("JobControl") {
   signalTo @6 :SignalTo $since("0.3");
   attempt @7 :UInt32 $since("0.4");  # of checkpoint, progress, confirmHosts and hung
   checkpoint @8 :Text $since("0.4");  # of checkpoint: the path
-  failure @9 :TaskFailure $since("0.5") $rare $json("hidden");  # of taskFailed, which also needs attempt
+  # of taskFailed, which also needs attempt. A kill or requeue names in it the host that was set down
+  failure @9 :TaskFailure $since("0.5") $rare $json("hidden");
   lendCpus @10 :Bool $since("0.5") $json("hidden");  # of an administrator's suspend: other jobs may use the job's CPUs
   precondition @11 :UInt64 $since("0.8") $json("digits")
       $description("the digest from a dry run of this request, which then fails if it would do something else; 0: none");
