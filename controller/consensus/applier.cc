@@ -169,7 +169,7 @@ void Applier::stop_at(uint64_t index) {
       "controllers crash on this entry, skip the entry: stop each controller, run `xce_controller "
       "--skip-entry ",
       index, " --data-dir ", raft_->options().data_dir,
-      "` as its user, and start it again. The requests in that entry must then be sent again")));
+      "` as its user, and start it again. The requests in that entry are lost; do not repeat them")));
 }
 
 // ---- the same on all controllers ----------------------------------------------------------------
