@@ -67,6 +67,7 @@ TEST(Redaction, OnlyTheseTextsArePublic) {
       "AttemptLog.keptHosts",
       "AttemptLog.lostHost",
       "AttemptLog.outcomeReason",
+      "AttemptLog.placedWeights",
       "AvoidedHosts.hosts",
       "Code.arguments",
       "Code.name",
