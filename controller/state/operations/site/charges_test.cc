@@ -182,6 +182,7 @@ TEST_F(ChargedTime, AnAttemptShowsItsPricesOnceTheQueueHasOthers) {
   const JobId id = c.start(AttemptCluster::job_with(true, Recovery()));
   EXPECT_EQ(weights_of(id), "");
   price("cpu=8");
+  c.upgrade_to(since(kVersion08));  // an older cluster records them now
   EXPECT_EQ(weights_of(id), "cpu=1");
   price("");
   EXPECT_EQ(weights_of(id), "");
